@@ -17,8 +17,8 @@ SHOP = Path(__file__).parents[2] / "data" / "systems" / "shop.toml"
 
 def races() -> list[Race]:
     return [
-        timing("system of 11 components, checks", lambda: SystemEvaluation(shop()).rows),
-        timing("system of 11 components, smallest fix", lambda: SystemEvaluation(shop()).fix),
+        timing("system of 11 components, checks", lambda: SystemEvaluation(shop())._table_rows),
+        timing("system of 11 components, smallest fix", lambda: SystemEvaluation(shop())._decision.fix),
         timing("system of 11 components, full evaluation", lambda: str(SystemEvaluation(shop()))),
     ]
 

@@ -171,7 +171,7 @@ async def _run(servers: Servers, journal: Journal, nodes: Nodes, clients: Sequen
         WORK.mean() + await clients[0].client.overhead(f"{each.name}-{i}" for each in clients for i in range(NODES))
     )
     plan = planned(capacity, float(np.median([each.cache.size for each in clients if each.cache is not None])))
-    states = {situation.name: state for situation, state in plan.evaluate().states.items()}
+    states = {situation.name: state for situation, state in plan.evaluate()._decision.states.items()}
     journal.predict("today: hits of the cache", 100 * states["today"].hit_ratio, "%")
     for where, words in SITUATIONS.items():
         journal.predict(f"{words}: busiest node", 100 * states[where].utilisation.median, "%")

@@ -221,7 +221,7 @@ def test_the_output_of_a_command_is_not_mixed_with_progress(attach):
 def test_a_lazy_result_shows_its_stage(attach, monkeypatch):
     evaluation, terminal = sm.Plan.of(**CLUSTER).evaluate(), attach()
     monkeypatch.setattr(decision, "find_fixes", drawing(decision.find_fixes))
-    assert evaluation.fix is not None
+    assert evaluation._decision.fix is not None
     assert says(terminal.getvalue(), snapshot("Searching for a fix"))
 
 

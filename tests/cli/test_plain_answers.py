@@ -22,9 +22,9 @@ def test_a_kafka_verdict_leads_with_its_full_disks_and_names_what_its_column_cou
         cluster={"nodes": 6, "zones": 3, "machine": "m6i.2xlarge", "disk": "8 TB"},
         targets={"utilisation": "70%", "tolerate": "zone"},
     ).evaluate()
-    assert {check.target.metric.name for check in evaluation.missed} == {"utilisation", "disk"}
-    assert starts_with(evaluation.finding, snapshot("Fails: usage of the fullest disk is {}"), 32)
-    assert evaluation.finding.count("32") == 1
+    assert {check.target.metric.name for check in evaluation._decision.missed} == {"utilisation", "disk"}
+    assert starts_with(evaluation._finding, snapshot("Fails: usage of the fullest disk is {}"), 32)
+    assert evaluation._finding.count("32") == 1
     assert "in + out" in one_line(evaluation)
 
 
@@ -83,8 +83,8 @@ def test_an_overload_leads_a_verdict_before_a_missed_availability():
         cluster={"nodes": 6, "zones": 3, "capacity": 15_000},
         targets={"utilisation": "70%", "availability": "99.999%"},
     ).evaluate()
-    assert {"utilisation", "availability"} <= {check.target.metric.name for check in evaluation.missed}
-    assert says(evaluation.finding, snapshot("the busiest node reaches its {} limit"), "70%")
+    assert {"utilisation", "availability"} <= {check.target.metric.name for check in evaluation._decision.missed}
+    assert says(evaluation._finding, snapshot("the busiest node reaches its {} limit"), "70%")
 
 
 @pytest.mark.slow
@@ -95,8 +95,8 @@ def test_an_endless_recovery_leads_a_verdict_before_a_narrow_miss():
         clients={"timeout": "1 s", "attempts": 3},
         targets={"utilisation": "66%", "recovery": "1 min"},
     ).evaluate()
-    assert {check.target.metric.name for check in evaluation.missed} == {"utilisation", "recovery"}
-    assert "recovery" in evaluation.finding
+    assert {check.target.metric.name for check in evaluation._decision.missed} == {"utilisation", "recovery"}
+    assert "recovery" in evaluation._finding
 
 
 def test_the_short_table_of_levels_marks_those_with_weaker_guarantees():

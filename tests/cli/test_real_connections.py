@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 from lab.servers import Servers, find, missing
 from lab.single_servers import start_postgresql
+from verdicts import advised_change
 
 from scalemodel.plan import Plan
 
@@ -97,4 +98,4 @@ def test_the_server_refuses_the_pools_that_fail_or_get_a_warning_and_accepts_the
     assert "Leave 5%" in at_the_limit.verdict
     assert not database.accepts(tmp_path, 5 * 20)
 
-    assert database.accepts(tmp_path, 5 * too_many.change.change["clients.pool"])
+    assert database.accepts(tmp_path, 5 * advised_change(too_many)["clients.pool"])

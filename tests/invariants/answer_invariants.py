@@ -22,8 +22,8 @@ def the_steps_end_at_the_recommendation(answers):
 
     Steps for an uncertain demand are sized for a confidence.
     """
-    outlook = answers.evaluation.outlook
-    if not answers.horizon or not outlook.is_certain or not answers.evaluation.search.lasts_horizon:
+    outlook = answers.evaluation._decision.outlook
+    if not answers.horizon or not outlook.is_certain or not answers.evaluation._decision.search.lasts_horizon:
         return
     if answers.recommended is None:
         return
@@ -43,7 +43,7 @@ def a_design_has_one_cost(answers):
         is_later = command != "evaluate"
         if is_later and "Costs are for the load" not in words:
             yield f"{command} does not name its load"
-        if is_later and not answers.evaluation.search.lasts_horizon:
+        if is_later and not answers.evaluation._decision.search.lasts_horizon:
             continue
         options = answers.searches[command].options if is_later else answers.options
         plans = [answers.plan, *(answers.applied(option.change) for option in options)]
@@ -60,17 +60,19 @@ def a_design_has_one_cost(answers):
 def a_claim_about_sizes_is_true(answers):
     """17. Nodes are said not to help only if none meet the failed check, and no size only if no resize does."""
     evaluation = answers.evaluation
-    if answers.is_cluster and "Adding nodes does not help" in evaluation.finding:
+    if answers.is_cluster and "Adding nodes does not help" in evaluation._finding:
         design = answers.plan.design
-        failed_check = evaluation.failure.target.metric, evaluation.failure.situation.name
+        failed_check = evaluation._decision.failure.target.metric, evaluation._decision.failure.situation.name
         for nodes in {design.step * round(factor * design.nodes / design.step + 0.5) for factor in NODE_FACTORS}:
             plan = None if design.nodes_in else answers.applied({"cluster.nodes": nodes})
             if plan is None or nodes > (design.placing.most_nodes or nodes) or plan.design.replicas == 1 < nodes:
                 continue
-            if failed_check not in {(check.target.metric, check.situation.name) for check in plan.evaluate().missed}:
+            if failed_check not in {
+                (check.target.metric, check.situation.name) for check in plan.evaluate()._decision.missed
+            }:
                 yield f"nodes are said not to help, but {nodes} meet the check"
     resize = answers.recommended
-    if resize is None or resize.disruption not in ("none", "resize") or not evaluation.search.lasts_horizon:
+    if resize is None or resize.disruption not in ("none", "resize") or not evaluation._decision.search.lasts_horizon:
         return
     column = answers.sized_column
     texts = {"evaluate": str(evaluation), "compare --sized": " ".join([column.note, *column.notes])}
@@ -85,8 +87,8 @@ def a_claim_about_sizes_is_true(answers):
 def the_headroom_is_exact(answers):
     """18. A passing plan passes with a load just within its headroom, and fails with 2% more."""
     evaluation = answers.evaluation
-    limit = evaluation.limit
-    if not evaluation.holds or not 1 < limit.factor < 1000 or evaluation.words.unlimited(limit):
+    limit = evaluation._decision.limit
+    if not evaluation.holds or not 1 < limit.factor < 1000 or evaluation._decision.words.unlimited(limit):
         return
     if not passes(answers.applied(scaled_load(answers.plan, 0.995 * limit.factor))):
         yield f"targets are missed within the headroom of {limit.factor:.4g}"

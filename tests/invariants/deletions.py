@@ -243,7 +243,7 @@ def harmed_plans(form, number, folder):
     base, harm = plan_of("system" if form == "system" else "cluster", number)
     evaluation = evaluation_of(form, base, folder)
     if not (evaluation and evaluation.holds):
-        assert form not in ROOTS, read_plan(folder / "alone.toml").evaluate().broken
+        assert form not in ROOTS, read_plan(folder / "alone.toml").evaluate()._missed_lines
         return base, []
     changes = filter(None, [harm, *stricter_targets(form, base, evaluation)])
     evaluations = [(change, evaluation_of(form, merged(base, change), folder)) for change in changes]
@@ -299,7 +299,7 @@ def omit_advice(set_attribute):
     for name in ("_advice", "_code_edits"):
         set_attribute(Verdict, name, [])
     set_attribute(Decision, "estimates", [])
-    set_attribute(Verdict, "finding", "")
+    set_attribute(Verdict, "_finding", "")
 
 
 if __name__ == "__main__":

@@ -107,7 +107,7 @@ def random_keys(seed):
 
 def shares_of_worst(plan):
     """Return the utilisation and the read p99 that a plan is judged by, as shares of the worst of all failures."""
-    cluster = plan.evaluate().planned
+    cluster = plan.evaluate()._decision.planned
     tables = plan.design.tables
     failures = zip(*every_failure(plan.design, plan.targets.lost), strict=True)
     layouts = [tables.without(~zone_is_up)._without_nodes(~up) for up, zone_is_up in failures]

@@ -235,7 +235,7 @@ def faults_of(pair, *, compares_fix):
         faults.append("other cost")
     if not true.holds and "Missed target" not in text:
         faults.append("no missed target")
-    if compares_fix and any(fix not in text for fix in re.findall(r"Fix: [^(.:]*", true.advice)):
+    if compares_fix and any(fix not in text for fix in re.findall(r"Fix: [^(.:]*", true._advice_sentences)):
         faults.append("other fix")
     with without_search():
         return faults + faults_of_instructions(pair, text), text

@@ -133,7 +133,7 @@ def no_size_means_no_bytes(answers):
             continue
         if shown := [resource for resource in _uses(plan, name) if "network" in resource or "bandwidth" in resource]:
             yield f"{name} has no object size, but shows {shown}"
-        if plan.evaluate().planned.bills["" if answers.is_cluster else name].parts.get("traffic"):
+        if plan.evaluate()._decision.planned.bills["" if answers.is_cluster else name].parts.get("traffic"):
             yield f"{name} has no object size, but pays for traffic"
 
 
@@ -236,7 +236,7 @@ def check_passes_only_a_confirmed_plan(answers):
     names = [row["default"] for row in estimates if row["decides"] == "verdict"]
     for guess in ("cpu", "latency", "failovers", "downtime") if answers.is_cluster else ():
         plans = filter(None, (_with_end(_tables(answers), end) for end in _ends(answers.plan, guess)))
-        can_flip = any(bool(plan.evaluate().missed) != bool(evaluation.missed) for plan in plans)
+        can_flip = any(bool(plan.evaluate()._decision.missed) != bool(evaluation._decision.missed) for plan in plans)
         if can_flip and guess not in names:
             yield f"the verdict changes with the {guess}, which is not among {names}"
 

@@ -45,8 +45,8 @@ def is_limited_by_leaders(plan, evaluation):
         volume_change = {key: value for key, value in change.items() if key == "cluster.disk"}
         evaluations += [plan.replace(**keys).evaluate() for keys in (change, volume_change)]
     return any(
-        other.limit.target.metric.name == "utilisation"
-        and other.planned.state(other.limit.situation).named_bottleneck in (CPU, NETWORK_OUT)
+        other._decision.limit.target.metric.name == "utilisation"
+        and other._decision.planned.state(other._decision.limit.situation).named_bottleneck in (CPU, NETWORK_OUT)
         for other in evaluations
     )
 

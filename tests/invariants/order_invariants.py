@@ -28,7 +28,9 @@ def a_needless_order_says_so(answers):
         decided = [estimate["decides"] for estimate in answers.json["estimates"]]
         if decided[:1] != ["advice"] or "no change is needed" not in words(answers.evaluation):
             yield "the plan lasts with a cheaper CPU, and the answer does not say so"
-    elif answers.evaluation.search.lasts_horizon and (other := faster_plan.evaluate().recommended) is not None:
+    elif (
+        answers.evaluation._decision.search.lasts_horizon and (other := faster_plan.evaluate().recommended) is not None
+    ):
         cost = answers.at_horizon(answers.applied(answers.recommended.change)).evaluate().cost
         other_cost = answers.at_horizon(faster_plan.with_values(other.change)).evaluate().cost
         if cost and other_cost <= 0.9 * cost and not re.search(FIRST_OUTCOME_SAVES, words(answers.evaluation)):
@@ -47,7 +49,7 @@ def default_shards_have_the_advised_size(answers):
 
 def a_forecast_follows_the_pricing(answers):
     """Without growth, a year costs what `evaluate` says, whether reserved or on demand."""
-    if not answers.is_cluster or answers.evaluation.missed or answers.plan.uncertain:
+    if not answers.is_cluster or answers.evaluation._decision.missed or answers.plan.uncertain:
         return
     if answers.plan._timeline.readings or answers.plan.workload._accumulation:
         return
@@ -61,7 +63,7 @@ def a_forecast_follows_the_pricing(answers):
 
 
 def a_forecast_hides_no_component_or_warning(answers):
-    if answers.evaluation.outlook is None:
+    if answers.evaluation._decision.outlook is None:
         return
     forecast = answers.plan.forecast()
     text = words(forecast)
@@ -70,7 +72,7 @@ def a_forecast_hides_no_component_or_warning(answers):
         if words(warning.text) not in text:
             yield f"the forecast lacks: {warning.text}"
     keys = [] if answers.is_cluster else [key for change in forecast.steps["change"] for key in change]
-    for name in {key.split(".")[1] for key in keys} & set(answers.evaluation.outlook.model.nodes):
+    for name in {key.split(".")[1] for key in keys} & set(answers.evaluation._decision.outlook.model.nodes):
         if f"for {name}" not in text:
             yield f"the forecast has no step for {name}"
 

@@ -56,7 +56,7 @@ class PlanAnswers:
     @cached_property
     def horizon(self):
         """The years that a fix must last: one, unless the plan does not grow."""
-        outlook = self.evaluation.outlook
+        outlook = self.evaluation._decision.outlook
         return outlook.horizon / years if outlook is not None and outlook.grows else 0.0
 
     def at_horizon(self, plan):
@@ -65,7 +65,7 @@ class PlanAnswers:
 
     def in_month(self, plan, month):
         """Return a variant of the plan under the demand at the end of a month of the forecast."""
-        return grown(plan, float(self.evaluation.outlook.calendar.ends(month + 1)[month]), month)
+        return grown(plan, float(self.evaluation._decision.outlook.calendar.ends(month + 1)[month]), month)
 
     def lasts(self, plan):
         """Return whether a variant of the plan passes today and at the horizon."""

@@ -25,7 +25,7 @@ def stores_of(plan):
     """Return the design of each store, and of the brokers of each queue, by the table of its keys."""
     if isinstance(plan, Plan):
         return {"cluster": plan.design}
-    members = plan.evaluate().planned.members
+    members = plan.evaluate()._decision.planned.members
     return {f"{plan.system.parts[name].kind}s.{name}": member.design for name, member in members.items()}
 
 
@@ -46,7 +46,7 @@ def changed(plan, change):
 
 def passes(plan):
     """Return whether a plan exists and meets its targets. The lead time is about orders, and is left out."""
-    return plan is not None and not plan.evaluate().missed
+    return plan is not None and not plan.evaluate()._decision.missed
 
 
 # ---- growth
@@ -57,7 +57,7 @@ def grown(plan, years_ahead, month=None):
 
     A dated event counts from its month on; without a month, once its time has come.
     """
-    outlook = plan.evaluate().outlook
+    outlook = plan.evaluate()._decision.outlook
     timeline = outlook.timeline
     growth = 1 + (plan.value("workload.growth") or 0.0)
 

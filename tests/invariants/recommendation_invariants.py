@@ -86,16 +86,18 @@ def an_option_has_the_figures_of_evaluate(answers):
             yield f"{option.change} is refused"
             continue
         evaluation = plan.evaluate()
-        if (not evaluation.holds and answers.evaluation.search.lasts_horizon) or evaluation.missed:
-            yield f"{option.label} misses {evaluation.broken}"
+        if (not evaluation.holds and answers.evaluation._decision.search.lasts_horizon) or evaluation._decision.missed:
+            yield f"{option.label} misses {evaluation._missed_lines}"
             continue
         if option.change and all(answers.plan.value(key) == value for key, value in option.change.items()):
             yield f"{option.change} changes nothing"
-        outlook = evaluation.outlook
+        outlook = evaluation._decision.outlook
         figures = {
-            "nodes": evaluation.planned.node_count,
+            "nodes": evaluation._decision.planned.node_count,
             "cost": evaluation.cost,
-            "headroom": None if evaluation.words.unlimited(evaluation.limit) else evaluation.limit.factor - 1,
+            "headroom": None
+            if evaluation._decision.words.unlimited(evaluation._decision.limit)
+            else evaluation._decision.limit.factor - 1,
             "months": outlook.runs_out() if answers.horizon else None,
         }
         for name, value in figures.items():
@@ -105,7 +107,7 @@ def an_option_has_the_figures_of_evaluate(answers):
 
 def a_fix_lasts_the_horizon(answers):
     """4. The options last the horizon, unless the answer says that none does."""
-    if answers.evaluation.search.lasts_horizon:
+    if answers.evaluation._decision.search.lasts_horizon:
         for option in answers.options:
             if not answers.lasts(answers.applied(option.change)):
                 yield f"{option.label} does not last"
@@ -113,7 +115,7 @@ def a_fix_lasts_the_horizon(answers):
 
 def no_fix_shrinks_anything(answers):
     """5. No fix lowers the nodes, or their vCPUs, memory or disk, unless a budget or a lost majority needs it."""
-    missed_metrics = {check.target.metric.name for check in answers.evaluation.missed}
+    missed_metrics = {check.target.metric.name for check in answers.evaluation._decision.missed}
     if answers.plan.value("targets.cost") is not None or missed_metrics & {"without_quorum", "availability"}:
         return
     sizes = _sizes(answers.plan)
@@ -165,7 +167,7 @@ def no_plain_resize_is_better(answers):
         if answers.recommended is None or answers.recommended.change:
             yield f"the plan lasts, but the recommendation is {answers.recommended}"
         return
-    fixes = answers.fixes if answers.evaluation.search.lasts_horizon else []
+    fixes = answers.fixes if answers.evaluation._decision.search.lasts_horizon else []
     losses = [answers.applied(option.change)._model._write_safety_lost(answers.plan._model) for option in fixes]
     if losses and losses[0] > min(losses):
         yield f"{fixes[0].label} can lose writes that another option keeps"
@@ -192,7 +194,7 @@ def is_surer(option, other):
 
 
 def _hardware_cost(answers, plan):
-    return answers.at_horizon(plan).evaluate().planned.hardware_cost
+    return answers.at_horizon(plan).evaluate()._decision.planned.hardware_cost
 
 
 def plain_resize(answers, max_cost=math.inf):
@@ -201,7 +203,7 @@ def plain_resize(answers, max_cost=math.inf):
     for changes in plain_resizes(answers.plan):
         for change in changes:
             plan = changed(grown_plan, change)
-            if plan is None or (plan.evaluate().planned.hardware_cost or 0.0) >= max_cost:
+            if plan is None or (plan.evaluate()._decision.planned.hardware_cost or 0.0) >= max_cost:
                 continue
             if passes(plan) and passes(answers.applied(change)):
                 return change
@@ -233,7 +235,7 @@ def optimize_finds_the_cheapest(answers):
             yield f"optimize finds nothing, and evaluate {answers.recommended.label}"
         return
     best_plan = answers.applied(optimum.change)
-    if not (answers.lasts(best_plan) if answers.evaluation.search.lasts_horizon else passes(best_plan)):
+    if not (answers.lasts(best_plan) if answers.evaluation._decision.search.lasts_horizon else passes(best_plan)):
         yield f"{optimum.change} of optimize does not last"
         return
     best_cost = answers.at_horizon(best_plan).evaluate().cost
@@ -265,17 +267,22 @@ def a_comparison_agrees_with_evaluate(answers):
         evaluation = answers.compared_plans[column.name].evaluate()
         if column.holds != evaluation.holds or differ(column.cost, evaluation.cost):
             yield f"the column {column.name} has another verdict or cost than evaluate"
-        if math.isfinite(column.headroom) and differ(column.headroom + 1, evaluation.limit.factor, 1e-3):
-            yield f"the column {column.name} has the headroom {column.headroom}, not {evaluation.limit.factor - 1}"
+        if math.isfinite(column.headroom) and differ(column.headroom + 1, evaluation._decision.limit.factor, 1e-3):
+            headroom = evaluation._decision.limit.factor - 1
+            yield f"the column {column.name} has the headroom {column.headroom}, not {headroom}"
     column = answers.sized_column
     resizes = [option for option in answers.options if option.disruption in ("none", "resize")]
-    if resizes and answers.evaluation.search.lasts_horizon and not (column.holds and answers.lasts(column.plan)):
+    if (
+        resizes
+        and answers.evaluation._decision.search.lasts_horizon
+        and not (column.holds and answers.lasts(column.plan))
+    ):
         yield f"compare --sized has no size that lasts ({column.changes}), and evaluate {resizes[0].label}"
 
 
 def the_grown_plan_passes_until_it_runs_out(answers):
     """12. The grown plan passes in the month before `runs_out`, and fails in that month."""
-    outlook = answers.evaluation.outlook
+    outlook = answers.evaluation._decision.outlook
     if outlook is None:
         return
     month = outlook.runs_out()
@@ -288,7 +295,7 @@ def the_grown_plan_passes_until_it_runs_out(answers):
 
 def the_steps_last_every_month(answers):
     """13. With the steps, the grown plan passes in every month, if `evaluate` has a fix for the last."""
-    outlook = answers.evaluation.outlook
+    outlook = answers.evaluation._decision.outlook
     if outlook is None:
         return
     months = [outlook.calendar.key(row) for row in range(outlook.months)]
@@ -325,7 +332,7 @@ def a_store_is_the_same_in_a_system(answers):
 
 def _differences(alone, system, prefix):
     if alone.holds != system.holds:
-        yield f"alone the plan misses {alone.broken}, and in a system {system.broken}"
+        yield f"alone the plan misses {alone._missed_lines}, and in a system {system._missed_lines}"
         return
     if differ(alone.cost, system.cost, 1e-4):
         yield f"the cost is {alone.cost} alone, and {system.cost} in a system"
@@ -335,7 +342,9 @@ def _differences(alone, system, prefix):
     }
     if own_change != change:
         yield f"the fix is {own_change} alone, and {change} in a system"
-    months = [evaluation.outlook and evaluation.outlook.runs_out() for evaluation in (alone, system)]
+    months = [
+        evaluation._decision.outlook and evaluation._decision.outlook.runs_out() for evaluation in (alone, system)
+    ]
     if months[0] != months[1]:
         yield f"the plan runs out in month {months[0]} alone, and {months[1]} in a system"
 

@@ -17,7 +17,7 @@ SPEED_KEYS = {"disk operations of a volume": "cluster.iops", "disk bandwidth of 
 
 def shown_speeds(evaluation):
     """Return the speeds that an answer says to provision, by their keys."""
-    return {SPEED_KEYS[number.name]: number.value for number in evaluation.numbers if number.name in SPEED_KEYS}
+    return {SPEED_KEYS[number.name]: number.value for number in evaluation._numbers if number.name in SPEED_KEYS}
 
 
 def _answer(answers, name):
@@ -33,11 +33,11 @@ def the_priced_volume_meets_the_targets(answers):
         return
     for plan in (answers.plan, *(answers.applied(option.change) for option in answers.options if option.change)):
         evaluation = plan.evaluate()
-        if evaluation.missed or not (speeds := shown_speeds(evaluation)):
+        if evaluation._decision.missed or not (speeds := shown_speeds(evaluation)):
             continue
         stated = plan.with_values(speeds).evaluate()
-        if stated.missed:
-            yield f"{speeds} are shown, and miss {stated.broken}"
+        if stated._decision.missed:
+            yield f"{speeds} are shown, and miss {stated._missed_lines}"
         if not math.isclose(stated.cost or 0.0, evaluation.cost or 0.0, rel_tol=1e-6):
             yield f"{speeds} cost {stated.cost} if stated, and {evaluation.cost} if not"
 
@@ -82,7 +82,7 @@ def an_ingest_adds_to_the_data(answers):
         return
     ingest = f"{plan.workload.data_bytes / 100:.0f} B per day"
     evaluation = plan.with_values({"workload.ingest": ingest, "workload.read_fraction": None}).evaluate()
-    if (multiple := evaluation.outlook.paths.data[:, 12].min()) < 4.6:
+    if (multiple := evaluation._decision.outlook.paths.data[:, 12].min()) < 4.6:
         yield f"the data grows {multiple:.3g} times in a year"
     if not any("all ingest adds to the data" in note for note in evaluation.notes):
         yield "the assumption is not named"
@@ -97,12 +97,16 @@ def retries_outlast_failovers(answers):
 
 def absorbed_data_meets_the_disk_target(answers):
     answer = _answer(answers, "moving-data")
-    if answer and "can absorb" in answer.decision and answer.disk_after > answers.evaluation.planned.limits.disk:
+    if (
+        answer
+        and "can absorb" in answer.decision
+        and answer.disk_after > answers.evaluation._decision.planned.limits.disk
+    ):
         yield answer.decision
 
 
 def an_alert_fires_before_the_plan_runs_out(answers):
-    outlook = answers.evaluation.outlook
+    outlook = answers.evaluation._decision.outlook
     if not answers.is_cluster or outlook is None or not outlook.is_certain or not passes(answers.plan):
         return
     if (month := outlook.runs_out()) is None or answers.plan.targets.cost is not None:
@@ -119,10 +123,10 @@ def a_fix_keeps_the_guarantees(answers):
     """The recommendation weakens the plan only if the other options of its class, and a few more nodes, do so too."""
     if not answers.fixes:
         return
-    failing_situations = {situation.name for situation in answers.evaluation.uncovered}
+    failing_situations = {situation.name for situation in answers.evaluation._decision.uncovered}
 
     def is_weaker(plan):
-        failures = {situation.name for situation in plan.evaluate().uncovered if situation.lost}
+        failures = {situation.name for situation in plan.evaluate()._decision.uncovered if situation.lost}
         return plan._model._is_weaker_than(answers.plan._model) or not failures <= failing_situations
 
     best = answers.recommended

@@ -67,7 +67,7 @@ def differences(plan):
     """Yield each design that the screen discards or overprices although it meets the targets, and a wrong winner."""
     optimum = optimize(plan.space, plan.workload, plan.targets)
     space = optimum.space
-    targets = optimum.best.asked
+    targets = optimum.best.targets
     costs = []
     machines = list(Space(space.design, machine=space.machine))
     layouts = list(replace(space, machine=None))

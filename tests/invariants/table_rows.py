@@ -12,6 +12,7 @@ import tomllib
 from pathlib import Path
 from typing import NamedTuple
 
+import pandas as pd
 from plan_answers import SYSTEM_QUESTIONS, PlanAnswers
 from plan_variants import nodes_of
 from typical_plans import write_typical_plan
@@ -40,22 +41,26 @@ class Row(NamedTuple):
 
 def _situation(plan, name="the peak"):
     """Return a row of the evaluation's table. A plan without a peak has only its mean."""
-    situations = plan.evaluate().situations.set_index("situation")
+    situations = pd.DataFrame(plan.evaluate()._situations()).set_index("situation")
     return situations.loc[name if name in situations.index else "today"]
 
 
 def _peak(plan):
-    states = {situation.name: state for situation, state in plan.evaluate().states.items()}
+    states = {situation.name: state for situation, state in plan.evaluate()._decision.states.items()}
     return states.get("the peak") or states["today"]
 
 
 def _headroom(plan):
     evaluation = plan.evaluate()
-    return None if evaluation.words.unlimited(evaluation.limit) else evaluation.limit.factor - 1
+    return (
+        None
+        if evaluation._decision.words.unlimited(evaluation._decision.limit)
+        else evaluation._decision.limit.factor - 1
+    )
 
 
 def _meets(plan, metric, situation=None):
-    missed = plan.evaluate().missed
+    missed = plan.evaluate()._decision.missed
     return not any(check.target.metric.name == metric and situation in (None, check.situation.name) for check in missed)
 
 
@@ -67,10 +72,10 @@ def _own_timers(plan):
 
 
 FIGURES = {
-    "passes": lambda plan: not plan.evaluate().missed,
+    "passes": lambda plan: not plan.evaluate()._decision.missed,
     "holds": lambda plan: plan.evaluate().holds,
     "nodes": lambda plan: plan.design.nodes if isinstance(plan, Plan) else sum(nodes_of(plan).values()),
-    "nodes and managed partitions": lambda plan: plan.evaluate().planned.node_count,
+    "nodes and managed partitions": lambda plan: plan.evaluate()._decision.planned.node_count,
     "cost": lambda plan: plan.evaluate().cost,
     "headroom": _headroom,
     "months": lambda plan: plan.evaluate().months,
@@ -270,7 +275,7 @@ def front_rows(result):
 
 def optimum_rows(optimum):
     if optimum.found:
-        peak = optimum.best.situations.set_index("situation")
+        peak = pd.DataFrame(optimum.best._situations()).set_index("situation")
         peak = peak.loc["the peak" if "the peak" in peak.index else "today"]
         figures = {"utilisation": peak["busiest_utilisation"], "read_p99": peak["read_p99"], "passes": True}
         yield Row("the optimum", optimum.change, figures, is_at_horizon=True)

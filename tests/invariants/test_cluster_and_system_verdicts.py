@@ -1,7 +1,7 @@
 """A verdict hides nothing, and is the same for a cluster alone and as the only store of a system."""
 
 import pytest
-from verdicts import failure, overloaded
+from verdicts import advised_change, failure, overloaded
 
 from scalemodel._planner.checks import holds
 from scalemodel.plan import Plan
@@ -49,14 +49,21 @@ SMALL = {"nodes": 3, "zones": 3, "capacity": 15_000}
 def test_a_cluster_gets_the_same_verdict_alone_and_within_a_system(tables):
     own, whole = alone(**tables).evaluate(), within(**tables).evaluate()
     assert own.holds == whole.holds
-    assert own.planned.demand.situations == whole.planned.demand.situations
-    assert own.uncovered == whole.uncovered
+    assert own._decision.planned.demand.situations == whole._decision.planned.demand.situations
+    assert own._decision.uncovered == whole._decision.uncovered
     assert own.cost == pytest.approx(whole.cost)
     if own.holds:
-        assert (own.limit.situation, own.limit.factor) == (whole.limit.situation, pytest.approx(whole.limit.factor))
+        assert (own._decision.limit.situation, own._decision.limit.factor) == (
+            whole._decision.limit.situation,
+            pytest.approx(whole._decision.limit.factor),
+        )
         return
-    assert own.failure.situation == whole.failure.situation
-    for ours, theirs in zip((own.fix, *own.search.alternatives), (whole.fix, *whole.search.alternatives), strict=True):
+    assert own._decision.failure.situation == whole._decision.failure.situation
+    for ours, theirs in zip(
+        (own._decision.fix, *own._decision.search.alternatives),
+        (whole._decision.fix, *whole._decision.search.alternatives),
+        strict=True,
+    ):
         short = {key.removeprefix("cluster.").removeprefix("placement."): value for key, value in ours.change.items()}
         assert {f"stores.db.{key}": value for key, value in short.items()} == theirs.change
         assert ours.model.cost == pytest.approx(theirs.model.cost)
@@ -69,7 +76,7 @@ def test_requests_that_fail_outside_the_targets_are_reported():
     answer = plan.evaluate()
     assert answer.holds
     assert answer.to_dict()["uncovered"] == ["a node lost"]
-    assert [check.value for check in answer.shown if check.target.metric.name == "without_quorum"] == [
+    assert [check.value for check in answer._decision.shown_checks if check.target.metric.name == "without_quorum"] == [
         pytest.approx(0.5)
     ]
     assert "one node down" in answer.verdict
@@ -84,10 +91,10 @@ def test_an_event_can_make_its_failure_binding(kind):
     assert shown.to_dict()["uncovered"] == ["Sale, a zone lost"]
     binding = kind(events={"Sale": {"times": 3, "tolerate": "zone"}}).evaluate()
     assert failure(binding)[1:] == overloaded("", "Sale, a zone lost", 1.094)[1:]
-    assert not binding.uncovered
+    assert not binding._decision.uncovered
     assert (
-        kind(events={"Sale": 3}).with_values({"events.Sale.tolerate": "zone"}).evaluate().fix.change
-        == binding.fix.change
+        kind(events={"Sale": 3}).with_values({"events.Sale.tolerate": "zone"}).evaluate()._decision.fix.change
+        == binding._decision.fix.change
     )
 
 
@@ -98,7 +105,7 @@ def test_the_verdict_reports_that_a_plan_has_no_targets(kind):
     assert (answer.holds, answer.to_dict()["has_targets"]) == (True, False)
     assert "no targets" in answer.title
     assert "All targets met" not in answer.verdict
-    assert kind(targets={"tolerate": "node"}).evaluate().has_targets
+    assert kind(targets={"tolerate": "node"}).evaluate()._decision.has_targets
 
 
 @pytest.mark.slow
@@ -109,7 +116,7 @@ def test_the_fix_for_a_growing_plan_covers_one_year(kind):
     growing = kind(**tables, workload={"growth": "50 %"}).evaluate()
     assert growing.holds
     later = kind(**tables | {"rate": 45_000}, keys=KEYS | {"objects": 600_000_000}).evaluate()
-    assert growing.fix.change == later.fix.change
+    assert growing._decision.fix.change == later._decision.fix.change
 
 
 @pytest.mark.slow
@@ -121,7 +128,7 @@ def test_the_headroom_ends_where_retries_prevent_recovery():
         cluster={"nodes": 6, "capacity": 5_000},
         clients={"attempts": 3, "timeout": "500 ms"},
     )
-    limit = plan.evaluate().limit
+    limit = plan.evaluate()._decision.limit
     assert (limit.target.metric.name, limit.factor) == ("recovery", pytest.approx(1.6, rel=0.04))
     assert plan.headroom().numbers["alert_rate"] == pytest.approx(4_000, rel=0.04)
     assert not plan.replace(rate=2_500 * 1.7).evaluate().holds
@@ -141,8 +148,10 @@ def groups(number, **gateway):
 @pytest.mark.parametrize("gateway", [{}, {"gateway": {"nodes": 9, "workers": 50, "latency": "0.1 ms"}}])
 def test_a_fix_changes_only_what_a_missed_check_depends_on(gateway):
     one, three = groups(1, **gateway).evaluate(), groups(3, **gateway).evaluate()
-    assert three.change == {key.replace("0", str(i)): nodes for i in range(3) for key, nodes in one.change.items()}
-    assert holds(three.fix.model)
+    assert advised_change(three) == {
+        key.replace("0", str(i)): nodes for i in range(3) for key, nodes in advised_change(one).items()
+    }
+    assert holds(three._decision.fix.model)
 
 
 def test_groups_that_share_nothing_are_not_computed_together(monkeypatch):
@@ -154,6 +163,6 @@ def test_groups_that_share_nothing_are_not_computed_together(monkeypatch):
     for number in (1, 4):
         computed.clear()
         measurements._measurements_of.cache_clear()  # an earlier test has measured some of these groups
-        assert groups(number).evaluate().fix
+        assert groups(number).evaluate()._decision.fix
         work.append(sum(computed))
     assert work[1] <= 4 * work[0]

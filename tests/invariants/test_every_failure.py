@@ -46,7 +46,7 @@ def assert_agrees(plan, verdict, case):
 
 
 def keeps_quorums(plan):
-    cluster = plan.evaluate().planned
+    cluster = plan.evaluate()._decision.planned
     return holds(cluster, [cluster.targets[0], cluster.target("without_quorum")])
 
 

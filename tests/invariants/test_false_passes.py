@@ -86,7 +86,7 @@ def test_a_store_of_a_system_prices_its_volume_for_the_targets():
     store = {"system": "rds", **BUSY_RDS["cluster"], "objects": 900_000_000, "object_bytes": "1 kB"}
     system = system_of(5_000, {"db": store}, targets={"utilisation": "40%"})
     alone = Plan.of(**BUSY_RDS).replace(rate=10_000, peak=1, read_fraction=0.5, alpha=None, utilisation=0.4)
-    assert system.evaluate().bill.parts["io"] == pytest.approx(alone.evaluate().bill.parts["io"])
+    assert system.evaluate()._decision.bill.parts["io"] == pytest.approx(alone.evaluate()._decision.bill.parts["io"])
 
 
 # ---- reviews
@@ -173,7 +173,7 @@ def test_a_partition_of_an_express_broker_takes_15_mb_per_second():
     assert plan.evaluate().headroom == pytest.approx(150 / 149 - 1, abs=0.003)
     assert not plan.with_values({"placement.partitions": 9}).evaluate().holds
     assert not plan.replace(rate=100_000, events={"sale": 1.6}).evaluate().holds
-    assert plan.replace(rate=100_000, growth=0.5).evaluate().outlook.cause.level == pytest.approx(2 * 150_000)
+    assert plan.replace(rate=100_000, growth=0.5).evaluate()._decision.outlook.cause.level == pytest.approx(2 * 150_000)
     assert not any("always have 3 zones" in note for note in plan.notes)
     assert any("always have 3 zones" in note for note in plan.replace(nodes=4, zones=2, replicas=2).notes)
 
@@ -239,8 +239,8 @@ def test_an_ingest_fills_the_disk(change, days):
     plan = Plan.of(**DAILY_INGEST).with_values(change)
     evaluation = plan.evaluate()
     assert plan.workload.data_after(days / 365.25) == pytest.approx(9, rel=0.01)
-    assert evaluation.outlook.demand_until(days * 86_400)[1] == pytest.approx(9, rel=0.01)
-    assert evaluation.outlook.runs_out() == round(days / 30.4)
+    assert evaluation._decision.outlook.demand_until(days * 86_400)[1] == pytest.approx(9, rel=0.01)
+    assert evaluation._decision.outlook.runs_out() == round(days / 30.4)
     assert any("all ingest adds to the data" in note for note in plan.notes)
 
 
@@ -255,18 +255,18 @@ def test_a_retention_or_a_history_of_the_data_outranks_the_ingest():
 def test_an_ingest_follows_a_history_of_the_load():
     workload = {"history": pd.Series(20.0, pd.date_range("2025-01-01", "2025-06-30", freq="h"), name="rps")}
     plan = Plan.of(**DAILY_INGEST | {"workload": workload | {"data": "0.5 GB", "ingest": "50 MB per day"}})
-    outlook = plan.evaluate().outlook
+    outlook = plan.evaluate()._decision.outlook
     assert outlook.calendar.name(outlook.runs_out()) == "September 2025"  # after 80 days
 
 
 def test_memcached_evicts_instead():
-    assert Plan.of(**DAILY_INGEST | {"system": "memcached"}).evaluate().outlook is None
+    assert Plan.of(**DAILY_INGEST | {"system": "memcached"}).evaluate()._decision.outlook is None
 
 
 def test_each_store_of_a_system_fills_at_its_own_rate():
     store = {"system": "postgresql", "nodes": 3, "vcpu": 1, "disk": "5 GB", "data": "0.5 GB"}
     stores = {"fast": store | {"ingest": "45 MB per day"}, "slow": store | {"ingest": "1 MB per day"}, "plain": store}
-    outlook = system_of(1, stores, workload={"growth": "20%"}).evaluate().outlook
+    outlook = system_of(1, stores, workload={"growth": "20%"}).evaluate()._decision.outlook
     later = outlook.ahead(outlook.model, years)
     days = 365.25 * 0.2 / math.log(1.2)
     sizes = [later.stores[name].model.largest_node / GB for name in stores]
@@ -365,7 +365,7 @@ def small_rds(disk="300 GB", iops=2600):
 
 
 def test_a_small_rds_volume_has_3000_iops():
-    assert small_rds().evaluate().failure.value == pytest.approx(2600 * 1.5 / 3000, rel=1e-3)
+    assert small_rds().evaluate()._decision.failure.value == pytest.approx(2600 * 1.5 / 3000, rel=1e-3)
     assert small_rds().design.node.bandwidth_limits[0] == 125 * 2**20
     assert small_rds(disk="400 GiB").evaluate().holds
     assert small_rds(iops=4000).evaluate().holds  # the observation shows Provisioned IOPS storage
@@ -380,7 +380,7 @@ def test_observed_connections_must_fit_a_providers_limit(system, machine, connec
     cluster = {"nodes": 2, "machine": machine}
     observed = cluster | {"rate": 300, "cpu": "5%", "connections": connections}
     evaluation = Plan.of(system=system, workload={"rate": 600}, cluster=cluster, observed=observed).evaluate()
-    assert evaluation.failure.value == pytest.approx(2 * connections / limit, rel=0.02)
+    assert evaluation._decision.failure.value == pytest.approx(2 * connections / limit, rel=0.02)
     assert evaluation.recommended.change["cluster.machine"] == larger
     whole = system_of(300, {"db": cluster | {"system": system, "observed": observed}}).evaluate()
     assert whole.recommended.change["stores.db.machine"] == larger
@@ -394,7 +394,7 @@ def test_the_volume_that_a_system_pays_for_meets_its_latency_target():
     tight = loose.with_values({"requests.get.p99": 1.2 * p99, "targets.cost": 1e6, "services.web.price": 100})
 
     def passes_with_iops_of(plan):  # 3 volumes at $0.02 per IOPS and month, beyond 12,000
-        iops = 12_000 + round(plan.evaluate().bill.parts.get("io", 0) / (3 * 0.02 * 12))
+        iops = 12_000 + round(plan.evaluate()._decision.bill.parts.get("io", 0) / (3 * 0.02 * 12))
         return tight.with_values({"stores.db.iops": iops}).evaluate().holds
 
     assert not passes_with_iops_of(loose)

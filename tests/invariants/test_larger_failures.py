@@ -35,7 +35,7 @@ def hot_key_plan(system, replicas, zones, *, at_peak=None, in_event=None, rate=1
 
 def test_an_event_that_tolerates_a_zone_also_tolerates_a_node():
     evaluation = hot_key_plan("redis", 2, 4, in_event="zone", rate=16_000).evaluate()
-    assert says({check.situation.name for check in evaluation.missed}, snapshot("sale, a node lost"))
+    assert says({check.situation.name for check in evaluation._decision.missed}, snapshot("sale, a node lost"))
 
 
 @pytest.mark.slow(after=1)
@@ -47,7 +47,7 @@ def test_a_larger_or_an_added_failure_never_leaves_more_headroom(seed, when):
     zones = rng.choice([3, 4, 6])
     rate = rng.choice([3_000, 10_000])
     plans = [hot_key_plan(system, STORES[system], zones, rate=rate, **{when: lost}) for lost in TOLERATED]
-    factors = [plan.evaluate().limit.factor for plan in plans]
+    factors = [plan.evaluate()._decision.limit.factor for plan in plans]
     assert factors == sorted(factors, reverse=True)
 
 

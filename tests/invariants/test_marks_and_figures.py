@@ -75,12 +75,15 @@ def test_each_mark_says_whether_its_figure_is_within_the_limit(kind, seed):
     figure = max(check.value for check in checks if check.binding and check.target.metric.name.endswith(JUDGED))
     for limit in (0.02, *(figure * factor for factor in (0.999, 1.001) if 1e-5 < figure < math.inf)):
         evaluation = plan_with(limit).evaluate()
-        cells = [cell for cell in evaluation.cells if cell.kept is not None]
-        for cell in cells:
-            assert cell.kept == (cell.got >= cell.asked if "availability" in cell.promise else cell.got <= cell.asked)
-        assert evaluation.holds == all(cell.kept for cell in cells) == (figure <= limit)
+        checks = [check for check in evaluation._decision.shown_checks if check.binding and check.met is not None]
+        for check in checks:
+            is_availability = "availability" in check.target.metric.name
+            assert check.met == (
+                check.value >= check.target.limit if is_availability else check.value <= check.target.limit
+            )
+        assert evaluation.holds == all(check.met for check in checks) == (figure <= limit)
         assert evaluation.holds == (evaluation.headroom >= 0)
-        assert evaluation.holds == holds(evaluation.planned), "a search judges the plan differently"
+        assert evaluation.holds == holds(evaluation._decision.planned), "a search judges the plan differently"
 
 
 @pytest.mark.slow(after=4)

@@ -77,7 +77,9 @@ def test_verdict_and_advice_stay_within_the_machines(number):
     plan = Plan.of(**tables)
     answer = plan.evaluate()
     designs = [plan.design] if answer.holds else []
-    designs += [fix.model.design for fix in (answer.fix, *answer.search.alternatives) if fix is not None]
+    designs += [
+        fix.model.design for fix in (answer._decision.fix, *answer._decision.search.alternatives) if fix is not None
+    ]
     if number % 9 == 0:
         designs += [choice.evaluation.model.design for choice in optimize_machines(plan).choices]
         if (best := optimize(plan)).found:

@@ -55,7 +55,7 @@ def test_the_cheapest_design_is_on_a_sufficient_machine():
 @pytest.mark.slow
 def test_a_forecast_changes_the_machine_before_it_adds_nodes():
     plan = undersized(rate=3_000).replace(growth="900%")
-    designs = [size.model.design for size in plan.evaluate().outlook.sizes]
+    designs = [size.model.design for size in plan.evaluate()._decision.outlook.sizes]
     assert designs[0].machine == "c6i.large" != designs[-1].machine
     assert all(design.nodes == 3 or is_suitable(design) for design in designs)
 

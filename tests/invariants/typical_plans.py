@@ -124,7 +124,7 @@ def _fill(generator, tables):
         share = max((check.used for check in checks if check.target.metric.name == "disk" and check.used), default=0)
         max_objects = workload["objects"] / share if share else 2e8
         workload["objects"] = _rounded(min(max_objects, 2e9) * generator.uniform(0.1, 1.1))
-    factor = Plan.of(**tables).evaluate().limit.factor
+    factor = Plan.of(**tables).evaluate()._decision.limit.factor
     max_rate = min(TRIAL_RATE * factor, MAX_RATE) if factor else 5 * TRIAL_RATE
     workload["rate"] = max(_rounded(max_rate * generator.choice([0.3, 0.5, 0.7, 0.9, 1.3, 2.2])), 1)
 

@@ -21,7 +21,7 @@ COMMANDS = (
 
 def a_fix_is_found_where_one_exists(answers):
     """21. A plan has a fix if many more nodes, in three zones and with three or five replicas, meet its targets."""
-    if answers.evaluation.missed and not answers.options:
+    if answers.evaluation._decision.missed and not answers.options:
         for change in _plain_changes(answers.plan):
             if passes(answers.applied(change)):
                 yield f"no fix, although {change} meets all targets"
@@ -55,8 +55,8 @@ def _advised_nodes(part):
 
 def a_fix_has_no_spare_nodes(answers):
     """22. With one step fewer nodes or partitions, a fix does not last, or gives up a guarantee that it keeps."""
-    fix = answers.evaluation.fix
-    if answers.evaluation.holds or fix is None or not answers.evaluation.search.lasts_horizon:
+    fix = answers.evaluation._decision.fix
+    if answers.evaluation.holds or fix is None or not answers.evaluation._decision.search.lasts_horizon:
         return
     plan = answers.plan
     fixed_plan = answers.applied(fix.change)
@@ -75,15 +75,15 @@ def a_fix_has_no_spare_nodes(answers):
 def the_headroom_can_be_used(answers):
     """23. A plan passes with a load just within its headroom."""
     evaluation = answers.evaluation
-    limit = evaluation.limit
-    is_stated = evaluation.holds and 1 < limit.factor < 50 and not evaluation.words.unlimited(limit)
+    limit = evaluation._decision.limit
+    is_stated = evaluation.holds and 1 < limit.factor < 50 and not evaluation._decision.words.unlimited(limit)
     if is_stated and not passes(answers.applied(scaled_load(answers.plan, 0.97 * limit.factor))):
         yield f"targets are missed within the headroom of {limit.factor:.3g}"
 
 
 def harder_never_helps(answers):
     """24. More load never helps, and neither do more failures."""
-    if not answers.evaluation.missed:
+    if not answers.evaluation._decision.missed:
         return
     if passes(answers.applied(scaled_load(answers.plan, 1.5))):
         yield "1.5 times the load meets the targets"
@@ -96,11 +96,11 @@ def nothing_is_hidden(answers):
     """25. No listed situation in which requests fail, and no disk above its safe level, goes without a word."""
     plan = answers.plan
     evaluation = answers.evaluation
-    model = evaluation.planned
+    model = evaluation._decision.planned
     if answers.is_cluster:
         failing_situations = [
             situation
-            for situation, state in evaluation.states.items()
+            for situation, state in evaluation._decision.states.items()
             if state.without_quorum > 1e-6 or state.utilisation.median > 1
         ]
         if evaluation.holds and (evaluation.model.fullest_disk or 0) > plan.targets.least.disk:
@@ -113,7 +113,7 @@ def nothing_is_hidden(answers):
         ]
     binding_names = {situation.name for situation in model.demand.situations if situation.binding}
     for situation in failing_situations:
-        if evaluation.holds if situation.name in binding_names else situation.when not in evaluation.warning:
+        if evaluation.holds if situation.name in binding_names else situation.when not in evaluation._uncovered_text:
             yield f"requests fail {situation.when} without a word"
 
 

@@ -276,4 +276,4 @@ def test_a_trace_without_repeated_keys_has_no_hits(tmp_path):
     workload = {"rate": 100, "trace": trace}
     plan = Plan.of(workload=workload, cluster={"nodes": 3, "capacity": 1000}, cache={"objects": 30})
     assert plan.evaluate().to_dict()["holds"]
-    assert plan.evaluate().details()
+    assert plan.evaluate()._details()

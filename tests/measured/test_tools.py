@@ -45,7 +45,7 @@ def test_a_fitted_plan_matches_the_file(files, name):
     plan = found.plan
     assert plan.workload.load.mean() == pytest.approx(reports.RATE, rel=0.05)
     assert plan.workload.load.peak() == pytest.approx(reports.RATE, rel=0.05)
-    (state, *_) = plan.evaluate().states.values()
+    (state, *_) = plan.evaluate()._decision.states.values()
     failed = 0 if name in NO_FAILURES else 0.05
     assert state.availability == pytest.approx(1 - failed, rel=0.05)
     assert found.laws, name

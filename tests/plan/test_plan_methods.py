@@ -6,6 +6,7 @@ import sys
 import pytest
 from paths import ROOT
 from shared_plans import shared_plan
+from verdicts import advised_change
 
 import scalemodel as sm
 from scalemodel.plan import evaluate, explore, optimize, pareto
@@ -85,4 +86,4 @@ def test_uncertain_inputs_are_optimised_over_scenarios(plan):
 @pytest.mark.slow
 def test_the_advised_change_can_be_applied(plan):
     assert not plan.evaluate().holds
-    assert plan.replace(**plan.evaluate().change.change).evaluate().holds
+    assert plan.replace(**advised_change(plan.evaluate())).evaluate().holds

@@ -36,7 +36,7 @@ def test_completion_shows_the_taught_names_and_the_others_still_work():
     assert {question.method for question in QUESTIONS.values()} < public_names(plan)
     assert "explore" in public_names(plan) & public_names(shared_plan(SYSTEM))
     assert public_names(plan).isdisjoint({"ask", "with_values"})
-    assert evaluation.limit.factor == pytest.approx(1 + evaluation.headroom)
+    assert evaluation._decision.limit.factor == pytest.approx(1 + evaluation.headroom)
 
 
 @pytest.mark.weekly

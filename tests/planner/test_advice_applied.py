@@ -2,7 +2,7 @@
 
 import pytest
 from inline_snapshot import snapshot
-from verdicts import failure
+from verdicts import advised_change, failure
 from wording import says, starts_with
 
 from scalemodel.plan import Plan, read_plan
@@ -22,10 +22,10 @@ def test_reads_may_go_to_the_replicas_of_a_full_primary():
     """The primary does 12,500 of 14,000; with reads spread over three, 1,250 + 11,250 / 3 = 5,000."""
     plan = shop()
     found = plan.evaluate()
-    assert found.change.change == {"placement.reads_from": "any"}
+    assert advised_change(found) == {"placement.reads_from": "any"}
     assert found.to_dict()["advice"]["tradeoffs"] == ["reads may be stale"]
-    assert says(found.finding, snapshot("Adding nodes does not help: the primary handles every read and write"))
-    assert plan.with_values(found.change.change).evaluate().holds
+    assert says(found._finding, snapshot("Adding nodes does not help: the primary handles every read and write"))
+    assert plan.with_values(advised_change(found)).evaluate().holds
 
 
 def test_no_cache_is_advised_that_is_too_small():
@@ -62,10 +62,10 @@ def test_the_fix_meets_the_targets_with_the_required_confidence(nodes):
     """With 24 nodes they do for the median rate, which is not enough."""
     found = uncertain(nodes).evaluate()
     assert not found.holds
-    enough = found.change.change["cluster.nodes"]
+    enough = advised_change(found)["cluster.nodes"]
     assert uncertain(enough).evaluate().holds
     assert not uncertain(enough - 3).evaluate().holds
-    assert uncertain(enough).evaluate().advice == "No change needed."
+    assert uncertain(enough).evaluate()._advice_sentences == "No change needed."
 
 
 def test_disk_usage_includes_growth_until_a_dated_event():
@@ -79,7 +79,7 @@ def test_disk_usage_includes_growth_until_a_dated_event():
     )
     found = plan.evaluate()
     assert failure(found) == ("", "disk", "today", pytest.approx(1.6**2 * 4 / 9, rel=0.005))
-    assert found.change.change == {"cluster.nodes": 15}
+    assert advised_change(found) == {"cluster.nodes": 15}
     assert plan.with_values({"cluster.nodes": 15}).evaluate().holds
 
 
@@ -103,9 +103,9 @@ def test_advice_gives_the_nodes_of_each_region():
         targets={"utilisation": "70 %"},
     )
     found = plan.evaluate()
-    sizes = found.change.change["cluster.regions"]
-    assert f"{sizes['eu']} in eu, {sizes['us']} in us (now 15 in eu, 9 in us)" in found.advice
-    assert plan.with_values(found.change.change).evaluate().holds
+    sizes = advised_change(found)["cluster.regions"]
+    assert f"{sizes['eu']} in eu, {sizes['us']} in us (now 15 in eu, 9 in us)" in found._advice_sentences
+    assert plan.with_values(advised_change(found)).evaluate().holds
 
 
 @pytest.mark.weekly
@@ -120,8 +120,8 @@ def test_each_region_grows_by_what_it_needs():
         targets={"utilisation": "70 %"},
     )
     found = plan.evaluate()
-    assert found.change.change == {"cluster.regions": {"eu": 8, "us": 3}}
-    assert plan.with_values(found.change.change).evaluate().holds
+    assert advised_change(found) == {"cluster.regions": {"eu": 8, "us": 3}}
+    assert plan.with_values(advised_change(found)).evaluate().holds
     assert says(plan.optimize(cache=[0]).title, snapshot("{} nodes ({} in eu, {} in us)"), 11, 8, 3)
     assert says(plan.explore(cache=[0], replicas=[6]).title, snapshot("{} nodes ({} in eu, {} in us)"), 11, 8, 3)
     assert plan.pareto(cache=[0]).table["regions"].iloc[0] == "8 in eu, 3 in us"
@@ -145,7 +145,7 @@ def test_a_replica_in_the_zone_of_its_primary_is_moved(tmp_path):
         targets = {{ tolerate = "zone" }}""",
         encoding="utf-8",
     )
-    advice = read_plan(tmp_path / "plan.toml").evaluate().advice
+    advice = read_plan(tmp_path / "plan.toml").evaluate()._advice_sentences
     assert advice.startswith("Fix: move 10.0.0.4:6379 out of the zone of its primary 10.0.0.1:6379")
 
 
@@ -158,8 +158,8 @@ def test_advice_explains_why_a_smaller_size_fails():
         targets={"utilisation": "75 %", "tolerate": "zone"},
     )
     answer = plan.evaluate()
-    assert answer.change.change == {"cluster.nodes": 10}
-    assert "With 8 nodes," in answer.advice
+    assert advised_change(answer) == {"cluster.nodes": 10}
+    assert "With 8 nodes," in answer._advice_sentences
     assert failure(plan.replace(nodes=8).evaluate()) == ("", "without_quorum", "a zone lost", 1.0)
 
 
@@ -172,7 +172,7 @@ def test_a_primary_that_cannot_share_its_writes_needs_larger_nodes():
         targets={"utilisation": "60 %"},
         events={"sale": 1.6},
     )
-    assert says(plan.evaluate().advice, snapshot("Use nodes with {} times the capacity, "), "2.18")
+    assert says(plan.evaluate()._advice_sentences, snapshot("Use nodes with {} times the capacity, "), "2.18")
     assert plan.with_values({"cluster.capacity": 2.18 * 6_000}).evaluate().holds
     assert not plan.with_values({"cluster.capacity": 2.17 * 6_000}).evaluate().holds
 
@@ -187,8 +187,8 @@ def test_a_cache_is_tried_where_no_number_of_readers_is_enough():
         targets={"utilisation": "60 %"},
     )
     found = plan.evaluate()
-    assert found.change.change["cache.objects"] == 1_000_000
-    assert plan.with_values(found.change.change).evaluate().holds
+    assert advised_change(found)["cache.objects"] == 1_000_000
+    assert plan.with_values(advised_change(found)).evaluate().holds
 
 
 def test_a_cluster_in_one_zone_is_spread_over_three():
@@ -199,8 +199,8 @@ def test_a_cluster_in_one_zone_is_spread_over_three():
         targets={"utilisation": "70 %", "tolerate": "zone"},
     )
     found = plan.evaluate()
-    assert found.change.change["cluster.zones"] == 3
-    assert plan.with_values(found.change.change).evaluate().holds
+    assert advised_change(found)["cluster.zones"] == 3
+    assert plan.with_values(advised_change(found)).evaluate().holds
 
 
 TWO_ZONES = {"zones": {"a": 2, "b": 1}, "capacity": 60_000}
@@ -232,8 +232,8 @@ def test_advice_adds_a_missing_server_or_zone(system, cluster, more, words, node
         **more,
     )
     found = plan.evaluate()
-    assert f"Fix: {words}" in found.advice
-    fixed = plan.with_values(found.change.change)
+    assert f"Fix: {words}" in found._advice_sentences
+    fixed = plan.with_values(advised_change(found))
     assert fixed.design.nodes == nodes
     assert fixed.evaluate().holds
 
@@ -248,7 +248,7 @@ def test_a_small_region_needs_no_node_in_each_zone(system):
         cluster={"regions": {"a": 3, "b": 2}, "zones": 3, "capacity": 20_000, "round_trips": trips},
         targets={"utilisation": "70 %"},
     )
-    assert plan.evaluate().advice == "No change needed."
+    assert plan.evaluate()._advice_sentences == "No change needed."
 
 
 @pytest.mark.slow
@@ -261,7 +261,7 @@ def test_a_third_region_is_advised_if_two_cannot_keep_a_majority():
         placement={"replicas": {"a": 3, "b": 2}},
         targets={"tolerate": "region"},
     )
-    assert plan.evaluate().advice == snapshot("Add a third region to cluster.regions, or relax the targets.")
+    assert plan.evaluate()._advice_sentences == snapshot("Add a third region to cluster.regions, or relax the targets.")
 
 
 def test_a_larger_disk_is_advised_if_every_server_holds_all_data():
@@ -273,7 +273,7 @@ def test_a_larger_disk_is_advised_if_every_server_holds_all_data():
         targets={"utilisation": "70 %", "disk": "80 %"},
     )
     assert starts_with(
-        plan.evaluate().advice,
+        plan.evaluate()._advice_sentences,
         snapshot("Use nodes with {} times the capacity and {} times the disk space, split"),
         "1.43",
         "1.57",
@@ -295,7 +295,7 @@ def test_uneven_slots_are_moved_before_nodes_are_bought(tmp_path):
         cluster={"from": str(tmp_path / "nodes.txt"), "capacity": 60_000},
         targets={"utilisation": "80 %"},
     )
-    assert starts_with(plan.evaluate().advice, snapshot("Fix: give every primary the same number of slots"))
+    assert starts_with(plan.evaluate()._advice_sentences, snapshot("Fix: give every primary the same number of slots"))
 
 
 def test_one_extra_node_is_offered_as_an_alternative_if_it_is_enough():
@@ -306,7 +306,7 @@ def test_one_extra_node_is_offered_as_an_alternative_if_it_is_enough():
         cluster={"nodes": 3, "zones": 3, "capacity": 12_000},
         targets={"utilisation": "75 %"},
     )
-    search = plan.evaluate().search
+    search = plan.evaluate()._decision.search
     assert [fix.change for fix in (search.fix, *search.alternatives)] == [{"cluster.nodes": 6}, {"cluster.nodes": 4}]
     assert plan.with_values({"cluster.nodes": 4}).evaluate().holds
 
@@ -321,5 +321,5 @@ def test_a_lower_min_in_sync_is_advised_to_tolerate_a_node_failure():
         targets={"tolerate": "node"},
     )
     found = plan.evaluate()
-    assert found.change.change == {"placement.min_in_sync": 2}
-    assert plan.with_values(found.change.change).evaluate().holds
+    assert advised_change(found) == {"placement.min_in_sync": 2}
+    assert plan.with_values(advised_change(found)).evaluate().holds

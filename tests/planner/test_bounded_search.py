@@ -30,16 +30,16 @@ def labels(options):
 
 def test_a_search_at_its_limit_keeps_the_nodes_and_names_what_it_left_out(monkeypatch):
     complete = on_small_machines().evaluate()
-    assert not complete.search.left_out
+    assert not complete._decision.search.left_out
     assert "left out" not in complete.verdict
     monkeypatch.setattr(decision, "MAX_OPTIONAL_DESIGNS", 0)
     limited = on_small_machines().evaluate()
-    assert "other machines" in limited.search.left_out
+    assert "other machines" in limited._decision.search.left_out
     for text in (limited.verdict, str(limited), limited._repr_html_()):
         assert "left out some other machines" in " ".join(text.split())
     assert not any("cluster.machine" in option.change for option in limited.options)
     assert any("cluster.machine" in option.change for option in complete.options)
-    assert holds(limited.fix.model)
+    assert holds(limited._decision.fix.model)
     assert labels(replace(limited._decision, is_complete=True).options) == labels(complete.options)
 
 
@@ -87,7 +87,7 @@ def test_prices_by_arithmetic_are_lower_bounds():
 
 
 def test_the_cheapest_change_above_the_budget_meets_the_other_targets():
-    search = on_small_machines(cost=1_000).evaluate().search
+    search = on_small_machines(cost=1_000).evaluate()._decision.search
     assert not search.options
     assert search.over_budget.meets_targets
 

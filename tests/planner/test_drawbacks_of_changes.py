@@ -88,4 +88,4 @@ def test_a_new_cache_says_that_requests_fail_while_it_is_cold():
 
 def test_the_failures_of_a_change_are_computed_on_first_use(monkeypatch):
     monkeypatch.setattr(fixes, "uncovered", lambda _: pytest.fail("computed for a candidate"))
-    assert primary(1).replace(**{"workload.rate": 12_000, "cluster.nodes": 3}).evaluate().search.options
+    assert primary(1).replace(**{"workload.rate": 12_000, "cluster.nodes": 3}).evaluate()._decision.search.options

@@ -4,6 +4,7 @@ import random
 import re
 from types import SimpleNamespace
 
+import pandas as pd
 import pytest
 from inline_snapshot import snapshot
 from paths import ROOT
@@ -98,7 +99,7 @@ def test_a_hit_crosses_zones_as_a_miss_does():
     plans = [plan, plan.with_values({"cache.objects": 10_000}), plan.with_values({"cache.objects": 10**6})]
     two_thirds_of_the_reads = 2 / 3 * 1_000 * 1_000 * years * 0.02 / GB
     for variant in plans:
-        assert variant.evaluate().bill.parts["traffic"] == pytest.approx(two_thirds_of_the_reads, rel=0.08)
+        assert variant.evaluate()._decision.bill.parts["traffic"] == pytest.approx(two_thirds_of_the_reads, rel=0.08)
 
 
 def test_a_hit_of_a_cache_in_the_clients_crosses_no_zone():
@@ -108,7 +109,9 @@ def test_a_hit_of_a_cache_in_the_clients_crosses_no_zone():
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.large"},
     )
     cached = plan.with_values({"cache.objects": 10, "cache.policy": "lfu"})
-    assert cached.evaluate().bill.parts["traffic"] == pytest.approx(plan.evaluate().bill.parts["traffic"] / 2, rel=0.01)
+    assert cached.evaluate()._decision.bill.parts["traffic"] == pytest.approx(
+        plan.evaluate()._decision.bill.parts["traffic"] / 2, rel=0.01
+    )
 
 
 @pytest.mark.weekly
@@ -135,7 +138,7 @@ def slow_reads(seed):
         targets={"utilisation": 0.8},
         **({"cache": {"objects": 10**5}} if seed % 3 == 0 else {}),
     )
-    p99 = plan.evaluate().situations["read_p99"].max()
+    p99 = pd.DataFrame(plan.evaluate()._situations())["read_p99"].max()
     return plan.with_values({"targets.read_p99": rng.uniform(0.5, 0.95) * p99})
 
 

@@ -53,8 +53,8 @@ def test_no_number_of_nodes_shortens_a_round_trip():
     answer = plan.evaluate()
     assert failure(answer)[1:3] == ("write_p99", "a region lost")
     assert failure(answer)[3] > 0.135
-    assert answer.fix is None
-    assert "write p99" in answer.advice
+    assert answer._decision.fix is None
+    assert "write p99" in answer._advice_sentences
     assert plan.explore().kept.empty
     assert not plan.optimize().found
 
@@ -69,8 +69,8 @@ def test_a_queue_gets_nodes_and_replicas_together():
         services={name: {"nodes": 3, "capacity": 200, "latency": "2 ms"} for name in ("app", "worker")},
     )
     assert failure(plan.evaluate()) == overloaded("orders", "a node lost", math.inf)
-    assert "quorum" in plan.evaluate().finding
-    assert "overloaded" not in plan.evaluate().finding
+    assert "quorum" in plan.evaluate()._finding
+    assert "overloaded" not in plan.evaluate()._finding
     assert fix_of(plan) == {"queues.orders.nodes": 3, "queues.orders.replicas": 3}
 
 
@@ -103,7 +103,7 @@ def test_a_fix_says_what_it_gives_up():
         "reads may miss recent writes from another region",
         "nodes move to other zones, and traffic between zones can add latency and cost",
     ]
-    assert all(tradeoff in plan.evaluate().advice for tradeoff in tradeoffs)
+    assert all(tradeoff in plan.evaluate()._advice_sentences for tradeoff in tradeoffs)
 
 
 def test_fewer_nodes_name_the_failure_that_is_no_longer_tolerated():
@@ -111,9 +111,9 @@ def test_fewer_nodes_name_the_failure_that_is_no_longer_tolerated():
     answer = cluster(
         "cassandra", 25_000, 1.0, {"nodes": 9, "zones": 3, "capacity": 10_000}, consistency="ONE"
     ).evaluate()
-    assert answer.fix.change == {"cluster.nodes": 3}
-    assert [situation.name for situation in answer.fix.no_longer_served] == ["a node lost", "a zone lost"]
-    assert "one zone down" in answer.advice
+    assert answer._decision.fix.change == {"cluster.nodes": 3}
+    assert [situation.name for situation in answer._decision.fix.no_longer_served] == ["a node lost", "a zone lost"]
+    assert "one zone down" in answer._advice_sentences
 
 
 @pytest.mark.weekly
@@ -166,8 +166,8 @@ def test_a_fix_comes_with_its_cost():
     assert (answer["cost"], answer["advice"]["cost"]) == (6_000, 9_000)
     assert answer["unpriced"] == ["storage", "traffic"]
     tight = plan.with_values({"targets.cost": 8_000}).evaluate()
-    assert tight.fix is None
-    assert tight.search.over_budget.model.cost == 9_000
+    assert tight._decision.fix is None
+    assert tight._decision.search.over_budget.model.cost == 9_000
 
 
 def test_a_store_in_its_own_file_takes_a_fix(tmp_path):

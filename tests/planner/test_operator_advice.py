@@ -33,15 +33,20 @@ def test_a_dead_end_within_the_horizon_names_its_cause():
     workload = {"rate": 9_000, "read_fraction": 0, "objects": 10**6, "object_bytes": 500, "hottest": "10%"}
     evaluation = Plan.of(system="dynamodb", workload=workload | {"growth": "30%"}).evaluate()
     assert evaluation.holds
-    assert says(evaluation.advice, snapshot("the hottest key needs {} of a partition's limit"), "117%")
-    assert says(evaluation.advice, snapshot("Split the hottest key into {} parts"), 2)
+    assert says(evaluation._advice_sentences, snapshot("the hottest key needs {} of a partition's limit"), "117%")
+    assert says(evaluation._advice_sentences, snapshot("Split the hottest key into {} parts"), 2)
 
 
 def test_a_hot_key_is_split_for_a_year_of_growth():
     """The hottest item gets 1,800 writes/s today and 2,340 in a year. A partition takes 1,000."""
     workload = {"rate": 18_000, "read_fraction": 0, "objects": 10**6, "object_bytes": 500, "hottest": "10%"}
     evaluation = Plan.of(system="dynamodb", workload=workload | {"growth": "30%"}).evaluate()
-    assert says(evaluation.advice, snapshot("into {} parts for a year of growth, of which today's load needs {}"), 3, 2)
+    assert says(
+        evaluation._advice_sentences,
+        snapshot("into {} parts for a year of growth, of which today's load needs {}"),
+        3,
+        2,
+    )
 
 
 def single_node(system, targets=None):
@@ -57,7 +62,7 @@ def test_the_first_standby_of_rds_is_in_a_second_zone():
     plan = single_node("rds")
     evaluation = plan.evaluate()
     option = evaluation.recommended
-    assert option.change == evaluation.fix.change == {"cluster.zones": 2, "cluster.nodes": 2}
+    assert option.change == evaluation._decision.fix.change == {"cluster.zones": 2, "cluster.nodes": 2}
     assert (option.label, option.disruption) == ("a standby in a second zone, 2 nodes", "resize")
     assert "To spread them" not in " ".join(evaluation.options.notes)
     assert plan.replace(**option.change).evaluate().holds
@@ -84,8 +89,8 @@ def test_a_single_node_gets_replicas_in_other_zones(system, nodes, zones, target
     fixed_plan = plan.replace(**evaluation.recommended.change)
     assert (fixed_plan.design.nodes, fixed_plan.design.zones) == (nodes, zones)
     assert fixed_plan.evaluate().holds
-    assert "does not help" not in evaluation.finding
-    assert "More shards" not in evaluation.finding
+    assert "does not help" not in evaluation._finding
+    assert "More shards" not in evaluation._finding
 
 
 @pytest.mark.parametrize("system", ["postgresql", "elasticache"])
@@ -116,11 +121,11 @@ def test_the_availability_of_a_request_gives_a_single_node_replicas_in_other_zon
 
 
 def test_the_sla_for_several_zones_is_not_promised_to_a_single_instance():
-    notes = " ".join(single_node("rds").evaluate().to_know)
+    notes = " ".join(single_node("rds").evaluate()._note_texts)
     assert says(notes, snapshot("SLA of {} applies only to nodes in several zones"), "99.95%")
     assert "promises" not in notes
     table = Plan.of(system="dynamodb", workload={"rate": 500}, targets={"availability": "99.9%"})
-    assert "SLA promises 99.99%" in " ".join(table.evaluate().to_know)
+    assert "SLA promises 99.99%" in " ".join(table.evaluate()._note_texts)
 
 
 def test_optimize_lists_no_standby_in_the_same_zone():
@@ -144,7 +149,7 @@ def test_a_plan_that_fails_only_at_a_dated_event_says_when_the_change_is_needed(
         events={"sale": {"times": 8, "in": "11 months"}},
     )
     assert says(
-        plan.evaluate().finding, snapshot("Today's load meets all targets, and a change is needed in {} months."), 11
+        plan.evaluate()._finding, snapshot("Today's load meets all targets, and a change is needed in {} months."), 11
     )
 
 
@@ -242,7 +247,7 @@ def test_replicas_are_not_tried_for_a_shard_that_no_disk_holds(disk, tries_repli
         placement={"partitions": 2, "replicas": 2},
     )
     evaluation = plan.evaluate()
-    assert ("replicas" in evaluation.moves) == tries_replicas
+    assert ("replicas" in evaluation._decision.moves) == tries_replicas
     assert plan.replace(**evaluation.recommended.change).evaluate().holds
     assert tries_replicas or evaluation.recommended.change["cluster.disk"] > 1.2e12 / 2
 

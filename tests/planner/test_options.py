@@ -37,7 +37,7 @@ def checked_options(plan):
         changed = plan.replace(**option.change).evaluate()
         assert changed.holds
         assert option.cost == pytest.approx(changed.cost)
-        assert option.headroom == pytest.approx(changed.limit.factor - 1)
+        assert option.headroom == pytest.approx(changed._decision.limit.factor - 1)
         assert option.tradeoffs or option.disruption in ("none", "resize")
     return options
 
@@ -104,7 +104,7 @@ def test_a_volume_that_fills_within_the_year_is_enlarged():
     assert answer.recommended.change == {"cluster.disk": 1_500_000_000_000}
     assert answer.recommended.cost == pytest.approx(9_360, rel=0.01)
     assert starts_with(
-        answer.advice,
+        answer._advice_sentences,
         snapshot("Needed within a year: volumes with {} TB. Cost: {}/year (now {})"),
         "1.5",
         "$9,360",
@@ -238,7 +238,7 @@ def test_the_second_shard_of_a_replica_set_is_a_redesign():
     answer = planned("mongodb", cluster, (6_000, 2.5, 0.8), (200_000_000, "2 kB", 0.8)).evaluate()
     assert answer.recommended.nodes == 3
     (sharded,) = (option for option in answer.options if option.nodes > 3)
-    assert (sharded.disruption, sharded.change) == ("redesign", answer.fix.change)
+    assert (sharded.disruption, sharded.change) == ("redesign", answer._decision.fix.change)
     assert "shard key" in sharded.tradeoffs[0]
 
 
@@ -251,7 +251,7 @@ def test_a_failing_plan_is_sized_for_its_horizon_unless_that_is_zero():
     tables |= {"cluster": {"nodes": 3, "capacity": 10_000, "price": 1_000}}
     answer = Plan.of(**tables).evaluate()
     assert (answer.recommended.nodes, answer.recommended.months) == (6, 12)
-    assert answer.fix.model.workload.load.mean() == pytest.approx(19_900)
+    assert answer._decision.fix.model.workload.load.mean() == pytest.approx(19_900)
     assert Plan.of(**tables, explore={"horizon": 0}).evaluate().recommended.nodes == 4
 
 
@@ -259,7 +259,7 @@ def test_a_plan_that_lasts_a_short_horizon_is_kept_and_lists_what_its_first_year
     tables = {"workload": {"rate": 14_000, "read_fraction": 1, "growth": "50%"}, "explore": {"horizon": 0}}
     answer = Plan.of(**tables, cluster={"nodes": 3, "capacity": 10_000}).evaluate()
     assert [option.change for option in answer.options] == [{}, {"cluster.nodes": 5}]
-    assert starts_with(answer.advice, snapshot("Needed within a year: {} nodes"), 5)
+    assert starts_with(answer._advice_sentences, snapshot("Needed within a year: {} nodes"), 5)
 
 
 def test_where_no_fix_lasts_the_horizon_the_longest_lasting_one_is_recommended():
@@ -271,7 +271,7 @@ def test_where_no_fix_lasts_the_horizon_the_longest_lasting_one_is_recommended()
     ).evaluate()
     assert answer.recommended.nodes == 5
     assert answer.recommended.months == pytest.approx(6.75, abs=0.5)
-    assert says(answer.advice, snapshot("No change within the cost target lasts for a year of growth"))
+    assert says(answer._advice_sentences, snapshot("No change within the cost target lasts for a year of growth"))
 
 
 @pytest.mark.slow
@@ -283,14 +283,14 @@ def test_replicas_that_more_nodes_would_undo_are_not_proposed():
     assert not plan.replace(replicas=7, nodes=12).evaluate().holds
     assert [option.change for option in answer.options] == [{"placement.replicas": 5, "cluster.zones": 4}]
     assert plan.replace(replicas=5, zones=4, nodes=12).evaluate().holds
-    assert "risks.down" in " ".join(answer.to_know)
+    assert "risks.down" in " ".join(answer._note_texts)
 
 
 def test_where_failovers_alone_exceed_the_downtime_the_answer_names_their_keys():
     """24 failovers of 26 s are 10.4 minutes per year, and 99.999% allows 5.3."""
     answer = slow_volumes(targets={"availability": "99.999%"}).evaluate()
     assert answer.options == []
-    assert "placement.takeover" in answer.advice
+    assert "placement.takeover" in answer._advice_sentences
 
 
 def test_a_small_size_is_found_even_if_all_larger_ones_fail():
@@ -373,8 +373,8 @@ def test_python_json_terminal_and_notebook_show_the_same_options():
     answer = orders().evaluate()
     data = json.loads(json.dumps(answer.to_dict()))
     assert data["options"] == [option.to_dict() for option in answer.options]
-    assert data["moves"] == answer.moves
-    assert {"nodes", "hot-key cache"} <= set(answer.moves)
+    assert data["moves"] == answer._decision.moves
+    assert {"nodes", "hot-key cache"} <= set(answer._decision.moves)
     assert list(answer.options.to_frame()) == list(data["options"][0])
     assert str(answer.options) in str(answer)
     assert answer.options._repr_html_() in answer._repr_html_()
@@ -391,11 +391,11 @@ def test_released_names_keep_the_nodes_and_sentences_name_the_recommendation():
     cluster = machines(12, "m7i.4xlarge", disk="800 GB", iops=4_000)
     answer = planned("cassandra", cluster, (22_000, 1.8, 0.65), (800_000_000, "1.5 kB", 0.65)).evaluate()
     advice = answer.to_dict()["advice"]
-    assert advice["change"] == answer.fix.change == answer.change.change == {"cluster.nodes": 30}
-    assert answer.change.by_nodes
+    assert advice["change"] == answer._decision.fix.change == {"cluster.nodes": 30}
+    assert answer._decision.fix.only_resizes
     assert advice["alternatives"][0]["change"] == answer.recommended.change
-    assert "14,000 IOPS" in answer.advice
-    assert "30 nodes" not in answer.verdict + answer.chance
+    assert "14,000 IOPS" in answer._advice_sentences
+    assert "30 nodes" not in answer.verdict + answer._chance_text
 
 
 def test_a_long_label_stays_whole_within_80_columns_and_a_name_stays_text():
@@ -420,9 +420,9 @@ def test_a_plan_that_lasts_is_kept_and_one_without_a_fix_has_no_options():
 def test_the_verdict_and_the_headroom_start_no_search():
     answer = slow_volumes().evaluate()
     assert not answer.holds
-    assert answer.limit.factor < 1
-    assert answer.moves[:2] == ["nodes", "volume"]
-    assert "search" not in vars(answer)
+    assert answer._decision.limit.factor < 1
+    assert answer._decision.moves[:2] == ["nodes", "volume"]
+    assert "search" not in vars(answer._decision)
 
 
 @pytest.mark.slow
@@ -458,4 +458,4 @@ def test_optimize_adds_no_cache_to_save_one_percent():
 @pytest.mark.slow
 def test_the_cause_of_a_busy_writer_is_that_it_takes_every_write():
     plan = planned("aurora", machines(2, "r6g.2xlarge", zones=2), (20_000, 2, 0.4), (2_000_000_000, "500 B", 0.7))
-    assert "every write" in plan.evaluate().finding
+    assert "every write" in plan.evaluate()._finding

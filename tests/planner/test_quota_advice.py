@@ -40,7 +40,7 @@ def test_the_quota_lasts_the_horizon_with_a_margin(rate, growth, quota, when):
 def test_a_quota_that_lasts_needs_no_change():
     evaluation = table(20_000, "30%").evaluate()
     assert evaluation.recommended.change == {}
-    assert says(evaluation.finding, snapshot("runs out of capacity in {} months"), 32)
+    assert says(evaluation._finding, snapshot("runs out of capacity in {} months"), 32)
 
 
 @pytest.mark.slow
@@ -65,7 +65,7 @@ def test_a_raised_quota_lasts_until_it_is_exceeded():
     plan = Plan.of(system="etcd", workload=workload, cluster={"nodes": 3, "capacity": 10_000})
     option = plan.evaluate().recommended
     assert option.change == {"placement.advised_data": 4 * GiB}
-    assert f"runs out of capacity in {option.months} months" in plan.replace(**option.change).evaluate().finding
+    assert f"runs out of capacity in {option.months} months" in plan.replace(**option.change).evaluate()._finding
 
 
 def test_the_quota_covers_an_event():
@@ -95,10 +95,10 @@ def test_nodes_beyond_the_quota_come_with_a_higher_one():
         system="elasticache", workload={"rate": 480_000}, cluster={"nodes": 80, "zones": 2, "capacity": 10_000}
     )
     evaluation = plan.evaluate()
-    change = evaluation.fix.change
+    change = evaluation._decision.fix.change
     assert change["placement.max_cluster_nodes"] > change["cluster.nodes"] > 90
-    assert evaluation.change.by_nodes
-    assert "does not help" not in evaluation.finding
+    assert evaluation._decision.fix.only_resizes
+    assert "does not help" not in evaluation._finding
 
 
 @pytest.mark.slow

@@ -1,5 +1,6 @@
 """A plan has one recommendation, one horizon and one price, and the sentences about it follow from its checks."""
 
+import pandas as pd
 import pytest
 from inline_snapshot import snapshot
 from wording import says, starts_with
@@ -247,7 +248,7 @@ def test_the_cache_size_of_a_replica_set_in_two_regions_has_an_answer():
 def test_nodes_that_meet_the_failed_check_are_not_said_to_be_useless():
     evaluation = READERS.with_values({"targets.tolerate": "node"}).evaluate()
     assert evaluation.recommended.nodes == 4
-    assert "nodes" not in evaluation.finding
+    assert "nodes" not in evaluation._finding
 
 
 def test_nodes_that_meet_only_a_smaller_miss_do_not_help():
@@ -256,19 +257,21 @@ def test_nodes_that_meet_only_a_smaller_miss_do_not_help():
     plan = Plan.of(
         system="cassandra", workload=workload, cluster=cluster, targets={"utilisation": "70%"}, events={"Sale": 5}
     )
-    assert says(plan.evaluate().finding, snapshot("Adding nodes does not help: on Sale, the hottest key"))
+    assert says(plan.evaluate()._finding, snapshot("Adding nodes does not help: on Sale, the hottest key"))
 
 
 def test_a_busy_primary_points_to_its_replicas():
-    assert says(RDS.evaluate().finding, snapshot("the primary handles every read and write (see placement.reads_from)"))
+    assert says(
+        RDS.evaluate()._finding, snapshot("the primary handles every read and write (see placement.reads_from)")
+    )
 
 
 def test_the_headroom_names_the_data_in_the_measure_of_the_plan():
     evaluation = SENTINEL.evaluate()
     assert evaluation.headroom == pytest.approx(0.7 / 0.12 - 1)
-    assert says(evaluation.finding, snapshot("but the data can grow by only {}"), "38%")
-    assert says(evaluation.finding, snapshot("At {} GB on the fullest node"), "29.5")
-    assert "the data can grow" not in POSTGRESQL.evaluate().finding
+    assert says(evaluation._finding, snapshot("but the data can grow by only {}"), "38%")
+    assert says(evaluation._finding, snapshot("At {} GB on the fullest node"), "29.5")
+    assert "the data can grow" not in POSTGRESQL.evaluate()._finding
 
 
 def test_stated_data_runs_out_as_one_copy():
@@ -277,7 +280,7 @@ def test_stated_data_runs_out_as_one_copy():
         system="postgresql", workload=workload, cluster={"nodes": 3, "machine": "r6g.xlarge", "disk": "1 TB"}
     )
     evaluation = plan.evaluate()
-    assert f"At {600 * 0.9 / evaluation.model.fullest_disk:.0f} GB of data" in evaluation.finding
+    assert f"At {600 * 0.9 / evaluation.model.fullest_disk:.0f} GB of data" in evaluation._finding
 
 
 @pytest.mark.parametrize(
@@ -319,7 +322,7 @@ def test_a_narrow_latency_is_as_stated(p99):
         cluster={"nodes": 1, "capacity": 20_000},
         latency={"read": {"p50": 0.04, "p99": p99}, "contention": 0},
     ).evaluate()
-    assert evaluation.situations["read_p99"].iloc[0] == pytest.approx(p99, rel=0.005)
+    assert pd.DataFrame(evaluation._situations())["read_p99"].iloc[0] == pytest.approx(p99, rel=0.005)
 
 
 def test_writes_on_the_primary_alone_are_not_called_safe():
@@ -335,5 +338,7 @@ def test_crowded_primaries_with_even_slots_need_a_failover(tmp_path):
     (tmp_path / "zones.csv").write_text(f"node,zone\n{rows}", encoding="utf-8")
     cluster = {"from": [str(tmp_path / "nodes.txt"), str(tmp_path / "zones.csv")], "capacity": 75_000}
     evaluation = Plan.of(system="redis", workload={"rate": 1_000}, cluster=cluster, targets=ZONE).evaluate()
-    assert evaluation.advice.startswith("Fix: fail over the primary 10.0.0.1:6379 to its replica 10.0.0.4:6379 in b")
+    assert evaluation._advice_sentences.startswith(
+        "Fix: fail over the primary 10.0.0.1:6379 to its replica 10.0.0.4:6379 in b"
+    )
     assert "failover" in evaluation.recommended.label

@@ -63,7 +63,8 @@ def test_the_advice_names_the_resource_that_stops_the_best_machine():
     best = plan.replace(machine="c8gn.16xlarge")
     assert Model(best.design, best.workload).under(best.workload.load.peak()).bottleneck == "CPU"
     assert says(
-        plan.evaluate().advice, snapshot("Machines with more network out do not have enough CPU. Split the data")
+        plan.evaluate()._advice_sentences,
+        snapshot("Machines with more network out do not have enough CPU. Split the data"),
     )
 
 

@@ -1,6 +1,7 @@
 """The round trips between the regions of a system. The right figures are sums of round trips, and Little's law."""
 
 import pytest
+from verdicts import advised_change
 
 from scalemodel.plan import Plan
 from scalemodel.services import simulate
@@ -125,17 +126,17 @@ def test_threads_and_connections_are_held_during_a_round_trip(store, key, second
 def test_the_advice_has_enough_threads_for_the_remote_region():
     plan = plan_of(POSTGRES, ["db"] * 3, web={"threads": 16})
     verdict = plan.evaluate()
-    assert verdict.change == {"services.web.nodes": 14}
-    assert plan.with_values(verdict.change).evaluate().holds
+    assert advised_change(verdict) == {"services.web.nodes": 14}
+    assert plan.with_values(advised_change(verdict)).evaluate().holds
 
 
 def test_the_details_list_the_regions_whose_latency_differs():
-    assert plan_of(PLAIN | {"regions": 1}).evaluate().all_figures[0]["request"].tolist() == [
+    assert plan_of(PLAIN | {"regions": 1}).evaluate()._all_figures[0]["request"].tolist() == [
         "page",
         f"page in {US}",
         f"page in {EU}",
     ]
-    assert plan_of(PLAIN).evaluate().all_figures[0]["request"].tolist() == ["page"]
+    assert plan_of(PLAIN).evaluate()._all_figures[0]["request"].tolist() == ["page"]
 
 
 @pytest.mark.parametrize(("keys", "is_confirmed"), [({"regions": 1}, False), ({}, True)])

@@ -6,7 +6,7 @@ import math
 import pytest
 from click.testing import CliRunner
 from inline_snapshot import snapshot
-from verdicts import causes, failure
+from verdicts import advised_change, causes, failure
 from wording import says
 
 from scalemodel.cli import main
@@ -36,8 +36,8 @@ def test_a_provider_that_is_down_too_often_is_named(name, tables):
     assert not answer.holds
     assert failure(answer) == ("GET /", "availability", "today", pytest.approx(0.999))
     assert causes(answer) == {name: pytest.approx(0.001)}
-    assert "another provider" in answer.advice
-    assert answer.broken == ["availability of GET / ≥ 99.99%. Result: 99.9%"]
+    assert "another provider" in answer._advice_sentences
+    assert answer._missed_lines == ["availability of GET / ≥ 99.99%. Result: 99.9%"]
     assert plan("99.8 %", **tables).evaluate().holds
     with pytest.raises(ValueError, match="no number of nodes meets all targets"):
         plan(**tables).optimize()
@@ -46,7 +46,7 @@ def test_a_provider_that_is_down_too_often_is_named(name, tables):
 def test_every_provider_that_alone_is_down_too_often_is_named():
     answer = plan("99.95 %", services={"psp": API | {"down": "0.2 %"}, "scores": API | {"down": "0.1 %"}}).evaluate()
     assert causes(answer) == pytest.approx({"psp": 0.002, "scores": 0.001})
-    assert "when psp or scores is down" in answer.advice
+    assert "when psp or scores is down" in answer._advice_sentences
 
 
 def test_commands_check_a_system_wide_availability_target(tmp_path):
@@ -71,7 +71,7 @@ def test_commands_check_a_system_wide_availability_target(tmp_path):
 def test_the_fix_adds_nodes_for_availability(web):
     """One node is down 0.1% of the time; of three that are all needed, one is 0.3% of it."""
     small = plan(web=web)
-    ((key, nodes),) = small.evaluate().change.items()
+    ((key, nodes),) = advised_change(small.evaluate()).items()
     assert small.with_values({key: nodes}).evaluate().holds
     assert not small.with_values({key: nodes - 1}).evaluate().holds
 
@@ -119,7 +119,7 @@ def test_the_fix_adds_nodes_for_availability(web):
 def test_the_fix_for_failing_requests_meets_the_target(tables, values):
     failing = plan(**tables)
     answer = failing.evaluate()
-    assert answer.change == values
+    assert advised_change(answer) == values
     assert failing.with_values(values).evaluate().holds
 
 
@@ -144,7 +144,7 @@ def test_timeouts_make_a_percentile_impossible():
     answer = slow_payments(nodes=6).evaluate()
     assert failure(answer) == ("POST /pay", "p99", "today", math.inf)
     assert causes(answer) == {"psp": pytest.approx(0.0311, rel=0.01)}
-    assert says(answer.advice, snapshot("psp {} times as fast"), "2.5")
+    assert says(answer._advice_sentences, snapshot("psp {} times as fast"), "2.5")
     faster = {"services.psp.latency": {"p50": "1.2 s", "p99": "4.8 s"}}
     assert slow_payments(nodes=6).with_values(faster).evaluate().holds
     assert "3.1% fail ✗" in str(answer)
@@ -154,13 +154,15 @@ def test_timeouts_make_a_percentile_impossible():
 def test_full_threads_take_more_nodes_also_where_another_target_is_out_of_reach():
     plan = slow_payments()
     answer = plan.evaluate()
-    threads = [check.value for check in answer.missed if check.target.subject == "web" and check.situation.load == 2]
+    threads = [
+        check.value for check in answer._decision.missed if check.target.subject == "web" and check.situation.load == 2
+    ]
     assert threads == [pytest.approx(1.66, rel=0.005)]
-    assert "6 nodes for web (now 3)" in answer.advice
-    assert says(answer.advice, snapshot("does not help POST /pay"))
+    assert "6 nodes for web (now 3)" in answer._advice_sentences
+    assert says(answer._advice_sentences, snapshot("does not help POST /pay"))
     fixed = plan.with_values({"services.web.nodes": 6}).evaluate()
-    assert all("POST /pay" in missed for missed in fixed.broken)
-    assert answer.change == {}  # it would not meet all targets
+    assert all("POST /pay" in missed for missed in fixed._missed_lines)
+    assert advised_change(answer) == {}  # it would not meet all targets
 
 
 @pytest.mark.parametrize("level", ["node", "zone", "region"])
@@ -181,8 +183,8 @@ def test_availability_is_zero_if_no_request_is_served():
 
 def test_thread_utilisation_is_labelled_as_threads():
     text = slow_payments(nodes=6).evaluate()
-    assert "web 83% of threads" in [entry.text for row in text.rows for entry in row]
-    assert "83% of threads" in list(text.all_figures[1]["utilisation"])
+    assert "web 83% of threads" in [entry.text for row in text._table_rows for entry in row]
+    assert "83% of threads" in list(text._all_figures[1]["utilisation"])
 
 
 def test_a_store_with_rules_has_its_share_of_a_percentile():

@@ -4,6 +4,7 @@ import math
 
 import pytest
 from reference.plain_network import closed_throughput, regional_p99
+from verdicts import advised_change
 
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan
@@ -120,7 +121,7 @@ def test_a_region_whose_only_node_fails_calls_another():
 def test_advice_adds_nodes_to_every_region():
     services = {"web": {"nodes": 6, "workers": 1, "latency": "10 ms"}}
     plan = plan_of([], 450, services, {"p99": "90 ms"}, **in_regions(*REGIONS))
-    assert plan.evaluate().change == {"services.web.nodes": 9}
+    assert advised_change(plan.evaluate()) == {"services.web.nodes": 9}
 
 
 # ---- fills
@@ -285,5 +286,5 @@ def test_routes_with_equal_calls_are_computed_once(monkeypatch):
     verdict = plan_of(["db"], 300, stores={"db": API | {"nodes": 1}}, requests=routes).evaluate()
     assert verdict.requests["rate"].tolist() == [300, 100, 200]
     assert verdict.requests["p99"].tolist() == pytest.approx([math.log(100) / 400] * 3, rel=0.01)
-    assert [check.target.subject for check in verdict.missed] == ["route 1"]
+    assert [check.target.subject for check in verdict._decision.missed] == ["route 1"]
     assert len(computed) == 1

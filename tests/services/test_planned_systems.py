@@ -2,7 +2,7 @@
 
 import pytest
 from inline_snapshot import snapshot
-from verdicts import causes, failure
+from verdicts import advised_change, causes, failure
 from wording import starts_with
 
 from scalemodel.plan import Plan
@@ -39,10 +39,10 @@ def test_an_overloaded_store_is_not_taken_for_one_without_replicas():
     """2,500 quorum reads/s cost 5,000 operations; without a zone, 16 of 24 nodes do 4,000, and 22 of 33 do 5,500."""
     full = shop(nodes=24, capacity=250).with_values({"requests.GET /.rate": 2_500, "services.web.nodes": 12})
     answer = full.with_values({"targets.tolerate": "zone"}).evaluate()
-    assert starts_with(answer.finding, snapshot('Fails with one zone down: store "orders" is overloaded ({}'), "125%")
-    assert answer.change == {"stores.orders.nodes": 33}
+    assert starts_with(answer._finding, snapshot('Fails with one zone down: store "orders" is overloaded ({}'), "125%")
+    assert advised_change(answer) == {"stores.orders.nodes": 33}
     assert full.full_at("zone").load == pytest.approx(0.8, rel=1e-3)
-    assert full.with_values({"targets.tolerate": "zone", **answer.change}).evaluate().holds
+    assert full.with_values({"targets.tolerate": "zone", **advised_change(answer)}).evaluate().holds
 
 
 def test_an_infinite_percentile_is_shown_as_overloaded():
@@ -65,7 +65,7 @@ def test_retries_under_overload_do_not_lower_the_reported_capacity():
 def test_an_availability_just_below_its_target_is_not_rounded_up():
     psp = {"nodes": 1, "workers": 50, "latency": "5 ms", "down": "0.10001 %"}
     plan = Plan.of(requests={"POST /": {"rate": 10, "service": "psp", "availability": "99.9 %"}}, services={"psp": psp})
-    assert "is 99.89999% (target: 99.9%)" in plan.evaluate().finding
+    assert "is 99.89999% (target: 99.9%)" in plan.evaluate()._finding
 
 
 def test_reads_are_up_where_writes_fail():
@@ -94,7 +94,7 @@ def test_a_cost_target_without_all_prices_is_not_said_to_be_met():
     assert failure(plan.evaluate()) == ("", "cost", "today", 2_700)  # the priced part alone is too much
     unknown = plan.with_values({"targets.cost": 3_000}).evaluate()
     assert (unknown.holds, unknown.cost, unknown.to_dict()["unpriced"]) == (True, None, ["api"])
-    assert "except the cost" in unknown.finding
+    assert "except the cost" in unknown._finding
     assert failure(plan.with_values({"services.api.price": 900}).evaluate()) == ("", "cost", "today", 5_400)
 
 
@@ -122,8 +122,8 @@ def test_capacity_and_cost_of_a_managed_table_follow_the_load():
 def test_no_number_of_partitions_helps_a_hot_key():
     """The first of 100,000 keys gets a quarter of all requests; a partition does 3,000 read units, 6,000 such reads."""
     found = table(30_000, objects=100_000, alpha=1.3).evaluate()
-    assert 'store "products" is overloaded' in found.finding
-    assert found.change == {"stores.products.cache.objects": 10, "stores.products.cache.policy": "lfu"}
+    assert 'store "products" is overloaded' in found._finding
+    assert advised_change(found) == {"stores.products.cache.objects": 10, "stores.products.cache.policy": "lfu"}
 
 
 @pytest.mark.parametrize(
@@ -141,5 +141,5 @@ def test_a_small_store_has_one_zone_per_node(store, nodes, change):
         services={"web": {"nodes": 3, "workers": 8, "latency": "5 ms"}},
         stores={"db": {"system": store, "nodes": nodes, "capacity": 5_000}},
     )
-    assert plan.evaluate().change == change
+    assert advised_change(plan.evaluate()) == change
     assert plan.with_values(change).evaluate().holds

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 from inline_snapshot import snapshot
+from verdicts import advised_change
 from wording import says
 
 from scalemodel.latency import Exponential
@@ -34,12 +35,12 @@ def test_busy_connections_count_against_the_limit_of_a_store(key):
     plan = plan_of(APP | {"capacity": 5_000}, POSTGRESQL | {"latency": "100 ms", key: 100}, rate=2_000)
     answer = plan.evaluate()
     assert shares(answer)["db", "connections"] == pytest.approx(2.0)
-    assert answer.change == {f"stores.db.{key}": 220}
+    assert advised_change(answer) == {f"stores.db.{key}": 220}
 
 
 def test_a_store_without_rules_gets_more_threads_and_not_more_nodes():
     plan = plan_of(APP | {"capacity": 5_000}, DB | {"latency": "100 ms", "threads": 100}, rate=2_000)
-    assert list(plan.evaluate().change) == ["stores.db.threads"]
+    assert list(advised_change(plan.evaluate())) == ["stores.db.threads"]
 
 
 @pytest.mark.slow(after=1)
@@ -48,7 +49,7 @@ def test_pools_keep_their_connections_open(db):
     assert plan_of(APP | {"threads": 40}, db).evaluate().holds
     answer = plan_of(APP | {"pool": 40}, db).evaluate()
     assert shares(answer)["db", "connections"] == 2.0
-    assert answer.change == {"services.app.pool": 10}
+    assert advised_change(answer) == {"services.app.pool": 10}
     at_the_limit = plan_of(APP | {"pool": 20}, db).evaluate()
     assert at_the_limit.holds
     assert "Leave 5%" in at_the_limit.verdict
@@ -62,9 +63,9 @@ def test_slow_calls_starve_the_fast_ones_in_their_pool(db):
     }
     answer = plan_of({"nodes": 1, "capacity": 5_000, "latency": "1 ms", "pool": 20}, db, requests=requests).evaluate()
     assert shares(answer)["app", "pool"] == pytest.approx((80 * 0.27 + 400 * 0.005) / 20)
-    assert answer.change == {"services.app.pool": 30}
+    assert advised_change(answer) == {"services.app.pool": 30}
     assert math.isinf(SystemState(answer.system).response("query").quantile(0.5))
-    fixed = SystemState(answer.fix.model.system)
+    fixed = SystemState(answer._decision.fix.model.system)
     assert fixed.response("query").quantile(0.5) < 0.01 < 0.15 < fixed.response("search").quantile(0.5)
 
 
@@ -79,8 +80,8 @@ def test_a_latency_that_a_pool_causes_gets_a_larger_pool_and_not_more_nodes():
     request = {"rate": 950, "service": "app", "calls": ["db"], "p99": "120 ms"}
     app = {"nodes": 1, "capacity": 5_000, "latency": "5 ms", "pool": 20}
     answer = plan_of(app, POSTGRESQL | {"latency": "20 ms"}, requests={"GET /": request}).evaluate()
-    assert "need 19 connections" in answer.finding
-    assert answer.change == {"services.app.pool": 24}
+    assert "need 19 connections" in answer._finding
+    assert advised_change(answer) == {"services.app.pool": 24}
 
 
 @pytest.mark.parametrize("app", [APP, APP | {"pool": 4}])
@@ -94,14 +95,14 @@ def test_more_application_nodes_need_smaller_pools_or_a_pooler():
     app = APP | {"pool": 18}
     assert plan_of(app).evaluate().holds
     assert not plan_of(app | {"nodes": 6}).evaluate().holds
-    assert plan_of(app, rate=900).evaluate().change == {"services.app.pool": 8, "services.app.nodes": 10}
+    assert advised_change(plan_of(app, rate=900).evaluate()) == {"services.app.pool": 8, "services.app.nodes": 10}
     many = plan_of(app | {"capacity": 10}, rate=2_000).evaluate()
-    assert many.change["stores.db.pooler"] == {"nodes": 2, "pool": 20}
+    assert advised_change(many)["stores.db.pooler"] == {"nodes": 2, "pool": 20}
 
 
 def test_the_smallest_system_keeps_the_nodes_whose_pools_it_needs():
     plan = plan_of(APP | {"capacity": 5_000, "pool": 4}, POSTGRESQL | {"latency": "50 ms"})
-    assert plan.evaluate().planned.minimal().system.parts["app"].nodes == 3  # 10 busy connections
+    assert plan.evaluate()._decision.planned.minimal().system.parts["app"].nodes == 3  # 10 busy connections
 
 
 def test_a_pooler_hides_the_pools_and_limits_the_busy_connections():
@@ -110,7 +111,7 @@ def test_a_pooler_hides_the_pools_and_limits_the_busy_connections():
     ).evaluate()
     assert shares(answer)["db", "connections"] == pytest.approx(0.1)
     assert shares(answer)["db", "pool"] == pytest.approx(2.0)
-    assert answer.change == {"stores.db.pooler": {"nodes": 2, "pool": 13}}
+    assert advised_change(answer) == {"stores.db.pooler": {"nodes": 2, "pool": 13}}
 
 
 def test_an_autoscaled_consumer_counts_its_largest_size_and_other_callers_their_busy_connections():
@@ -122,7 +123,7 @@ def test_an_autoscaled_consumer_counts_its_largest_size_and_other_callers_their_
         queues={"jobs": DB | {"consumer": "worker"}},
     ).evaluate()
     assert shares(answer)["db", "connections"] == pytest.approx((12 * 10 + 100 * 0.05) / 100)
-    assert answer.change == {"services.worker.pool": 6}
+    assert advised_change(answer) == {"services.worker.pool": 6}
 
 
 def test_pools_by_name_and_to_a_cache():
@@ -130,7 +131,7 @@ def test_pools_by_name_and_to_a_cache():
     app = APP | {"nodes": 1, "capacity": 1_000, "calls": ["sessions"], "pool": {"db": 10, "sessions": 1}}
     answer = plan_of(app, caches={"sessions": cache}).evaluate()
     assert shares(answer)["sessions", "connections"] == pytest.approx(1 / 10_000)
-    assert answer.change == {"services.app.pool": {"db": 10, "sessions": 3}}
+    assert advised_change(answer) == {"services.app.pool": {"db": 10, "sessions": 3}}
 
 
 @pytest.mark.parametrize("store", [{"system": "postgresql", "nodes": 3}, {"system": "cassandra", "nodes": 6}])
@@ -151,7 +152,7 @@ def test_a_store_has_the_same_pool_and_connections_in_a_system_as_alone(store):
 def test_an_unknown_limit_is_named_in_the_notes():
     answer = plan_of(APP | {"pool": 400}, DB).evaluate()
     assert answer.holds
-    assert says(answer.to_know, snapshot("Not checked: connections of db. Set stores.db.max_connections."))
+    assert says(answer._note_texts, snapshot("Not checked: connections of db. Set stores.db.max_connections."))
 
 
 @pytest.mark.parametrize(

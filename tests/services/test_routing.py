@@ -3,6 +3,7 @@
 import math
 
 import pytest
+from verdicts import advised_change
 
 from scalemodel.errors import InputError
 from scalemodel.latency import Constant, Exponential, Gamma
@@ -90,7 +91,7 @@ def test_the_simulation_agrees(routing, case):
 @pytest.mark.slow
 @pytest.mark.parametrize(("routing", "nodes"), [("round robin", 17), ("random", 29)])
 def test_the_advice_has_the_fewest_nodes_of_the_closed_form(routing, nodes):
-    assert api_plan(routing=routing).evaluate().change == {"services.api.nodes": nodes}
+    assert advised_change(api_plan(routing=routing).evaluate()) == {"services.api.nodes": nodes}
     p99s = [erlang_p99(count if routing == "round robin" else 1, 9.6 / count) for count in (nodes - 1, nodes)]
     assert p99s[0] > 0.7 > p99s[1]
 
@@ -102,7 +103,7 @@ def test_the_routing_is_a_guess_that_is_named_only_where_it_decides(keys, is_est
     verdict = api_plan(**keys).evaluate()
     assert verdict.holds
     assert [estimate["default"] for estimate in verdict.to_dict()["estimates"]] == ["routing"] * is_estimate
-    assert ("routing" in " ".join([str(verdict), *verdict.to_know])) == is_estimate
+    assert ("routing" in " ".join([str(verdict), *verdict._note_texts])) == is_estimate
 
 
 @pytest.mark.parametrize("table", ["services", "stores", "queues"])

@@ -1,6 +1,7 @@
 """Consumers of a whole system whose number follows the lag of their queue."""
 
 import pytest
+from verdicts import advised_change
 
 from scalemodel.plan import Plan
 from scalemodel.services import cross_check
@@ -38,8 +39,8 @@ def test_there_are_as_many_consumers_as_the_load_needs():
 def test_autoscaling_stops_at_max_replicas():
     few = emails({"max_replicas": 14})
     assert nodes(few)["the peak"] == 14
-    assert few.evaluate().change == {"services.mailer.scale.max_replicas": 15}
-    assert few.with_values(few.evaluate().change).evaluate().holds
+    assert advised_change(few.evaluate()) == {"services.mailer.scale.max_replicas": 15}
+    assert few.with_values(advised_change(few.evaluate())).evaluate().holds
     log = {"system": "kafka", "nodes": 3, "partitions": 40}
     assert nodes(emails({"max_replicas": 50}, log))["the peak"] == 10  # 4 partitions each
 
@@ -47,7 +48,7 @@ def test_autoscaling_stops_at_max_replicas():
 def test_headroom_of_autoscaled_consumers_is_set_by_the_highest_load():
     """Autoscaling keeps them 80% busy at lower loads; 16 of them do 256/s at that, and the sale brings 240/s."""
     sale = emails({"max_replicas": 16}, peak=2.0, tolerate="zone").with_values({"events.sale": 4.0})
-    assert sale.evaluate().finding == ("All targets met. Headroom: 7% (limit: utilisation of mailer on sale).")
+    assert sale.evaluate()._finding == ("All targets met. Headroom: 7% (limit: utilisation of mailer on sale).")
 
 
 def test_saturation_assumes_the_maximum_number_of_consumers():

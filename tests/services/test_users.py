@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from inline_snapshot import snapshot
 from services.systems import calls
-from verdicts import failure, overloaded
+from verdicts import advised_change, failure, overloaded
 from wording import says
 
 from scalemodel.latency import Constant, Exponential
@@ -236,7 +236,7 @@ def test_users_of_a_store_that_is_down(callers):
     found = behind_threads(**callers)
     answer = found.evaluate()
     assert failure(answer) == overloaded("db", "a node lost", math.inf)
-    assert list(answer.change.values()) == [2]
+    assert list(advised_change(answer).values()) == [2]
     assert found.optimize().system.parts["db"].nodes == 2
     zone = found.headroom().to_frame().set_index("down").loc["zone"]
     assert (zone["first"], zone.users) == ("db has no node left", 0)

@@ -4,7 +4,7 @@ import math
 
 import pytest
 from paths import ROOT
-from verdicts import failure, overloaded
+from verdicts import advised_change, failure, missed_targets, overloaded
 
 from scalemodel.plan import Plan, read_plan
 from scalemodel.services import simulate
@@ -35,8 +35,8 @@ def test_a_shard_of_kinesis_takes_1_mb_and_1000_records():
     """5,000 records/s of 2 kB are 10 MB/s: 10 shards, though 5 would take as many records."""
     found = plan(5_000, system="kinesis", shards=5, message=2000).evaluate()
     assert row(found).utilisation == pytest.approx(2.0)
-    assert found.failure.measured.resource == "write limit in MB/s"
-    assert found.change == {"queues.events.shards": 11}  # 10 would be full to the last byte
+    assert found._decision.failure.measured.resource == "write limit in MB/s"
+    assert advised_change(found) == {"queues.events.shards": 11}  # 10 would be full to the last byte
     assert Kinesis(shards=10, message=2000).through(5_000)["write limit in MB/s"] == pytest.approx(1.0)
     assert plan(5_000, system="kinesis", shards=11, message=2000).evaluate().holds
 
@@ -66,7 +66,7 @@ def test_long_retention_fills_disks_at_the_mean_load():
     for situation in ("today", "the peak"):
         assert disk_space(found, situation) == pytest.approx((50e6 * 7 * days / 2 + 24 * GiB) / 17.8e12)
         assert row(found, situation).utilisation < 0.1
-    assert "events disk" in [cell.promise for cell in found.cells if cell.missed]
+    assert "events disk" in missed_targets(found)
     hours = Kafka(retention=0.5 * days, **disks)
     assert hours.through(100_000)["disk"] == pytest.approx((100e6 * 0.5 * days / 2 + 24 * GiB) / 17.8e12)
     assert "disk" not in hours.kept(50_000)
@@ -75,15 +75,15 @@ def test_long_retention_fills_disks_at_the_mean_load():
 def test_a_default_bandwidth_is_noted():
     told = "Assumed: 605 MB/s per broker"
     log = {"system": "kafka", "nodes": 3, "partitions": 60, "message": 1000}
-    assert told in " ".join(plan(10, **log).evaluate().to_know)
+    assert told in " ".join(plan(10, **log).evaluate()._note_texts)
     for bandwidth in (125e6, 605e6):
-        assert plan(10, **log, bandwidth=bandwidth).evaluate().to_know == ()
+        assert plan(10, **log, bandwidth=bandwidth).evaluate()._note_texts == ()
 
 
 def test_partitions_are_a_limit():
     found = plan(10, system="kafka", nodes=3, partitions=6_000).evaluate()
-    assert found.failure.measured[:2] == (1.5, "partition limit")
-    assert found.change == {"queues.events.nodes": 5}
+    assert found._decision.failure.measured[:2] == (1.5, "partition limit")
+    assert advised_change(found) == {"queues.events.nodes": 5}
 
 
 def test_retained_data_do_not_limit_throughput():
@@ -121,8 +121,8 @@ def test_the_fix_changes_other_keys_if_nodes_do_not_raise_a_limit(queue, peak, c
     """1,000 messages/s are more than 300 calls, or than one leader does: at 90%, 1,111 must be possible."""
     targets = {"utilisation": 0.9}
     found = plan(1_000, peak=peak, targets=targets, **queue).evaluate()
-    assert found.change == {f"queues.events.{key}": number for key, number in change.items()}
-    assert said in found.advice
+    assert advised_change(found) == {f"queues.events.{key}": number for key, number in change.items()}
+    assert said in found._advice_sentences
     assert plan(1_000, peak=peak, targets=targets, **queue | change).evaluate().holds
     fewer = {key: number - 1 for key, number in change.items()}
     assert not plan(1_000, peak=peak, targets=targets, **queue | fewer).evaluate().holds
@@ -136,8 +136,8 @@ def test_a_consumer_needs_partitions_and_not_nodes(queue, key):
     consumer, targets = {"nodes": 10, "workers": 1, "latency": "5 ms"}, {"utilisation": 0.8}
     few = plan(600, consumer, targets, **queue, **{key: 2}).evaluate()
     assert failure(few) == overloaded("worker", "today", 1.5)
-    assert few.change == {f"queues.events.{key}": 4}
-    assert f"Each {key[:-1]} is read by only one" in few.advice
+    assert advised_change(few) == {f"queues.events.{key}": 4}
+    assert f"Each {key[:-1]} is read by only one" in few._advice_sentences
     assert plan(600, consumer, targets, **queue, **{key: 4}).evaluate().holds
     assert not plan(600, consumer, targets, **queue, **{key: 3}).evaluate().holds
 
@@ -149,7 +149,7 @@ def test_a_provider_hides_the_loss_of_a_zone():
     assert plan(1_000, targets={"tolerate": "zone"}, **led).evaluate().holds
     both = plan(1_000, targets={"tolerate": ["node", "zone"]}, **led).evaluate()
     assert failure(both) == overloaded("events", "a node and a zone lost", math.inf)
-    assert "quorum" in both.finding
+    assert "quorum" in both._finding
 
 
 @pytest.mark.parametrize(("partitions", "p50", "p99"), [(None, 0.065, 0.417), (24, 0.250, 1.658)])
@@ -199,7 +199,7 @@ def test_the_example_with_kafka():
     """2,300 messages/s of 2 kB for 7 days with 3 replicas are 8.35 TB of 12, and 144 segments await deletion."""
     found = read_plan(ROOT / "data/systems/clickstream.toml").evaluate()
     assert disk_space(found, "a zone lost") == pytest.approx((8.346e12 + 144 * GiB) / 12e12, rel=1e-3)
-    assert found.change == {"stores.index.nodes": 11}
+    assert advised_change(found) == {"stores.index.nodes": 11}
 
 
 @pytest.mark.weekly

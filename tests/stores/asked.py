@@ -36,7 +36,7 @@ def ask(*store: Any, **tables: Any) -> Evaluation:
 
 def state(answer: Evaluation, situation: str = "today") -> State:
     """Return the state in a situation, by its name in the JSON: "today", "a zone lost"."""
-    return next(state for each, state in answer.states.items() if each.name == situation)
+    return next(state for each, state in answer._decision.states.items() if each.name == situation)
 
 
 def busiest(answer: Evaluation, situation: str = "today") -> float:

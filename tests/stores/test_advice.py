@@ -2,6 +2,7 @@
 
 import pytest
 from asked import ask, plan
+from verdicts import advised_change
 
 FAILS = {
     "cassandra": (60_000, 0.5, 6, 3),
@@ -37,7 +38,7 @@ def test_the_advised_size_is_enough_and_the_smallest(system):
     assert after.holds
     assert (after.model.design.nodes, after.model.design.replicas) == (advice["nodes"], advice["replicas"])
     unit = after.model.design.replicas if system == "dynamodb" else 1
-    assert before.advice.startswith(f"Fix: {advice['nodes'] // unit:,} ")
+    assert before._advice_sentences.startswith(f"Fix: {advice['nodes'] // unit:,} ")
     fewer = advice["nodes"] - after.model.design.step
     assert fewer == before.model.design.nodes or not small.with_values({"cluster.nodes": fewer}).evaluate().holds
 
@@ -59,9 +60,9 @@ def test_the_advised_size_is_enough_and_the_smallest(system):
 )
 def test_the_advised_change_tolerates_the_loss(store, tables, change):
     small = plan(*store, **tables)
-    advice = small.evaluate().change
-    assert advice.change == change
-    assert small.with_values(advice.change).evaluate().holds
+    advice = advised_change(small.evaluate())
+    assert advice == change
+    assert small.with_values(advice).evaluate().holds
 
 
 @pytest.mark.slow(after=1)

@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 from asked import ask, busiest, plan, stopped
 from inline_snapshot import snapshot
+from verdicts import advised_change
 
 
 def test_nodes_that_may_be_down_without_racks():
@@ -34,7 +35,7 @@ def test_nodes_for_ten_terabytes():
     """10 TB x 3 replicas on disks of 2 TB that are to be half full: 30 / 1 = 30 nodes."""
     data = {"objects": 10_000_000_000, "object_bytes": "1 kB"}
     answer = ask("cassandra", 100, 0.5, 6, 3, cluster={"disk": "2 TB"}, workload=data, targets={"disk": "50 %"})
-    assert answer.change.change == {"cluster.nodes": 30}
+    assert advised_change(answer) == {"cluster.nodes": 30}
 
 
 def test_cores_of_scylladb():

@@ -81,7 +81,7 @@ def test_a_class_of_opensearch_service_has_a_largest_volume(system, placement, h
     assert answer.holds is holds
     if not holds:
         assert says(text_of(answer), snapshot("a node has a volume of {} TiB (limit: {} TiB)"), 2, 1)
-        assert plan.with_values(answer.fix.change).evaluate().holds
+        assert plan.with_values(answer._decision.fix.change).evaluate().holds
 
 
 @pytest.mark.parametrize(("disk_gib", "usable_gib"), [(50, 47.5 * 0.8), (1000, 950 - 20)])
@@ -159,7 +159,7 @@ def test_a_throttled_queue_gets_more_brokers():
     plan = msk_queue(72_000, machine="express.m7g.large")
     answer = plan.evaluate()
     assert not answer.holds
-    assert plan.with_values(answer.fix.change).evaluate().holds
+    assert plan.with_values(answer._decision.fix.change).evaluate().holds
 
 
 @pytest.mark.parametrize(("machine", "holds"), [("kafka.t3.small", False), ("kafka.m5.large", True)])

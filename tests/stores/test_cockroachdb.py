@@ -4,6 +4,7 @@ from statistics import mean
 
 import pytest
 from asked import ask, busiest, stopped
+from verdicts import advised_change
 
 
 def test_nodes_that_may_fail():
@@ -17,7 +18,7 @@ def test_nodes_for_ten_tebibytes():
     """320 GiB for each of 16 vCPU are 5 TiB a node; 10 TiB x 3 replicas fill 6 of them."""
     data = {"objects": 10 * 2**30, "object_bytes": 1024}
     answer = ask("cockroachdb", 100, 0.5, 3, cluster={"disk": "5 TiB"}, workload=data, targets={"disk": "100 %"})
-    assert answer.change.change == {"cluster.nodes": 6}
+    assert advised_change(answer) == {"cluster.nodes": 6}
 
 
 def test_published_reads_and_inserts():

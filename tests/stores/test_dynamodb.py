@@ -44,41 +44,41 @@ def test_a_hot_item_gets_a_partition_of_its_own():
     found = votes(13_000, 0.09).evaluate()
     assert found.holds
     assert 0.936 < busiest(found, "the peak") < 0.936 + 0.02
-    assert "Headroom: 6%" in found.finding  # 1,000 / 936 is 6.8% more
+    assert "Headroom: 6%" in found._finding  # 1,000 / 936 is 6.8% more
 
 
 def test_a_hot_item_that_needs_more_than_a_partition_is_split():
     """24,000 x 12% x 40% = 1,152 of 1,000 writes per second at the peak, and half of that at the mean."""
     found = votes(12_000, 0.12).evaluate()
-    assert found.finding.startswith("Fails at peak: ")
-    assert says(found.finding, snapshot("the hottest key needs {} of a partition's limit"), "115%")
-    assert found.advice == "Split the hottest key into 2 parts, or relax the targets."
+    assert found._finding.startswith("Fails at peak: ")
+    assert says(found._finding, snapshot("the hottest key needs {} of a partition's limit"), "115%")
+    assert found._advice_sentences == "Split the hottest key into 2 parts, or relax the targets."
 
 
 def test_all_items_that_need_more_than_a_partition_are_split():
     """The hottest of 10⁷ items gets 1 / 16.7 of 60,000 writes, 3.59 partitions; the third 1.2, and the fourth 0.9."""
     shape = {"objects": 10_000_000, "alpha": 1.0}
     found = plan("dynamodb", 60_000, 0.0, None, cluster={"capacity": None}, workload=shape).evaluate()
-    assert found.advice == "Split the 3 hottest keys (the hottest into 4 parts), or relax the targets."
+    assert found._advice_sentences == "Split the 3 hottest keys (the hottest into 4 parts), or relax the targets."
 
 
 def test_more_load_without_a_hot_item_only_means_more_partitions():
     table = plan("dynamodb", 20_000, 0.5, None, cluster={"capacity": None})
-    assert table.evaluate().limit.target.metric.name == "quota"
+    assert table.evaluate()._decision.limit.target.metric.name == "quota"
     found = table.replace(max_read_units=1e12, max_write_units=1e12).evaluate()
-    assert says(found.finding, snapshot("The provider splits partitions as the load grows, and no key is hot."))
+    assert says(found._finding, snapshot("The provider splits partitions as the load grows, and no key is hot."))
 
 
 def test_a_partition_has_its_replicas_in_three_zones():
     """A plan need not say so, as the service places them."""
     found = plan("dynamodb", 5_000, 0.8, None, targets={"tolerate": "zone"}).evaluate()
     assert found.holds
-    assert "a zone lost" in [each.name for each in found.states]
+    assert "a zone lost" in [each.name for each in found._decision.states]
 
 
 def test_a_table_has_partitions_and_no_nodes():
     found = plan("dynamodb", 5_000, 0.8, None, targets={"tolerate": "zone", "utilisation": "70 %"})
-    for said in (found.evaluate(), found.evaluate().details(), found.explore()):
+    for said in (found.evaluate(), found.evaluate()._details(), found.explore()):
         assert "busiest partition" in " ".join(str(said).split())
         assert "busiest node" not in str(said)
     assert "1 replica down" in str(found.evaluate())
@@ -90,7 +90,7 @@ def test_a_growing_table_does_not_run_out_of_partitions(system):
     """After 10 years the peak is 6.2 times as high, 37,000 reads per second, which is within the quota."""
     table = plan(system, 6_000, 1.0, None, cluster={"capacity": None}, workload={"growth": "20%"})
     evaluation = table.evaluate()
-    assert evaluation.outlook.runs_out() is None
+    assert evaluation._decision.outlook.runs_out() is None
     assert [(option.change, option.nodes, option.months) for option in evaluation.options] == [
         ({}, table.design.nodes, None)
     ]
@@ -101,7 +101,7 @@ def test_a_growing_table_runs_out_when_its_hottest_item_fills_a_partition():
     """10,000 x 5% = 500 of 1,000 writes per second, which double in 1.7 years at a growth of 50%."""
     shape = {"objects": 5_000_000, "object_bytes": 700, "hottest": 0.05, "growth": "50%"}
     table = plan("dynamodb", 10_000, 0.0, None, cluster={"capacity": None}, workload=shape)
-    assert 18 <= table.evaluate().outlook.runs_out() <= 24
+    assert 18 <= table.evaluate()._decision.outlook.runs_out() <= 24
 
 
 @pytest.mark.parametrize("system", ["dynamodb", "keyspaces"])

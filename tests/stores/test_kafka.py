@@ -4,6 +4,7 @@ from statistics import mean
 
 import pytest
 from asked import ask, plan, stopped
+from verdicts import advised_change
 
 
 def test_brokers_that_may_be_down():
@@ -31,6 +32,6 @@ def test_no_cache_is_recommended_for_a_log():
     """10,000 messages a second in and out are 40,000 operations, of which 3 brokers may do 30,000."""
     asked = plan("kafka", 20_000, 0.5, 3, cluster={"price": 1_000}, workload={"object_bytes": 1_000})
     found = asked.evaluate()
-    assert found.change.change == {"cluster.nodes": 5}
-    assert "cache" not in found.advice + asked.optimize().title
+    assert advised_change(found) == {"cluster.nodes": 5}
+    assert "cache" not in found._advice_sentences + asked.optimize().title
     assert "does not apply" in asked.cache_size().decision

@@ -100,7 +100,7 @@ def test_the_only_broker_of_a_zone_leads_a_third(partitions):
 @pytest.mark.slow
 def test_uneven_leaders_fail_a_plan_and_are_named():
     evaluation = brokers().evaluate()
-    assert evaluation.failure.value == pytest.approx(6 * 9 / 36, rel=1e-4)
+    assert evaluation._decision.failure.value == pytest.approx(6 * 9 / 36, rel=1e-4)
     assert says(
         text_of(evaluation), snapshot("one broker leads {} of the partitions. Reassigning the leaders evenly"), "25%"
     )
@@ -111,7 +111,7 @@ def test_uneven_leaders_fail_a_plan_and_are_named():
 
 def test_a_queue_leads_as_unevenly_as_a_cluster():
     keys = {"nodes": 9, "zones": 3, "partitions": 36, "groups": 4, "bandwidth": "100 MB/s"}
-    assert in_a_system(100_000, **keys).evaluate().failure.value == pytest.approx(1.5)
+    assert in_a_system(100_000, **keys).evaluate()._decision.failure.value == pytest.approx(1.5)
 
 
 def test_an_observed_network_outranks_the_placer():
@@ -212,7 +212,7 @@ def test_each_partition_holds_a_segment_beyond_its_retention(system, segment):
     assert short_log(system)._model.model.disk_use == pytest.approx(fill)
     keys = {"system": system, "nodes": 3, "partitions": 300, "disk": "250 GB", "retention": "6 h"}
     queue = in_a_system(5000, **keys).evaluate()
-    assert queue.planned.queue_disk("log", queue.planned.demand.at_peak) == pytest.approx(fill)
+    assert queue._decision.planned.queue_disk("log", queue._decision.planned.demand.at_peak) == pytest.approx(fill)
     for evaluation in (short_log(system).evaluate(), queue):
         assert f"segments of {'1 GiB' if segment == GiB else '128 MiB'}" in text_of(evaluation)
 

@@ -12,7 +12,7 @@ NO_CAPACITY = {"capacity": None}
 def test_an_item_above_a_fixed_limit_fails_the_plan():
     answer = ask("dynamodb", 20, 0.8, None, cluster=NO_CAPACITY, workload={"object_bytes": 600_000})
     assert not answer.holds
-    assert answer.fix is None
+    assert answer._decision.fix is None
     assert answer.model.quota_use == pytest.approx(600_000 / (400 * 1024))
 
 
@@ -25,7 +25,7 @@ def test_data_above_the_largest_volume_fails_without_a_machine(system, limit):
     assert fits.holds
     assert not too_large.holds
     assert too_large.model.quota_use == pytest.approx(1.5)
-    assert too_large.fix is None
+    assert too_large._decision.fix is None
 
 
 def test_a_document_of_documentdb_has_16_mib_at_most():
@@ -36,7 +36,7 @@ def test_a_document_of_documentdb_has_16_mib_at_most():
 def test_a_spanner_node_holds_10_tib():
     answer = ask("spanner", 2000, 0.9, 1, cluster=NO_CAPACITY, workload={"objects": 10**11, "object_bytes": 1000})
     assert answer.model.quota_use == pytest.approx(1e14 / (10 * TiB))
-    assert answer.fix.change == {"cluster.nodes": 10}
+    assert answer._decision.fix.change == {"cluster.nodes": 10}
 
 
 @pytest.mark.slow(after=2)
@@ -65,7 +65,7 @@ def test_the_quota_of_a_table_ends_the_headroom():
     assert "placement.max_write_units" in default.evaluate().verdict
     assert not default.with_values({"placement.max_write_units": 40_000}).evaluate().holds
     raised = default.with_values({"placement.max_write_units": 100_000}).evaluate()
-    assert raised.limit.factor == pytest.approx(2, rel=0.01)
+    assert raised._decision.limit.factor == pytest.approx(2, rel=0.01)
 
 
 def test_a_shard_of_elasticache_has_six_nodes_at_most():
@@ -74,7 +74,7 @@ def test_a_shard_of_elasticache_has_six_nodes_at_most():
 
 def test_a_primary_of_memorydb_takes_100_mb_per_second():
     answer = ask("memorydb", 2500, 0.0, 2, 2, workload={"object_bytes": 100_000})
-    assert answer.fix.change == {"cluster.nodes": 6}
+    assert answer._decision.fix.change == {"cluster.nodes": 6}
 
 
 @pytest.mark.parametrize("system", ["zookeeper", "consul"])
@@ -98,8 +98,8 @@ def test_a_short_peak_is_cheaper_on_demand(rate, peak, budget, cost):
     """Half of the requests write, at 0.625 USD a million; the others take half a read unit, at 0.125."""
     shape = {"objects": 10**7, "object_bytes": 1000, "peak": peak}
     answer = ask("dynamodb", rate, 0.5, None, cluster=NO_CAPACITY, workload=shape, targets={"cost": budget})
-    assert answer.fix.change == {"cluster.pricing": "on-demand"}
-    assert answer.fix.model.cost == pytest.approx(cost, rel=0.01)
+    assert answer._decision.fix.change == {"cluster.pricing": "on-demand"}
+    assert answer._decision.fix.model.cost == pytest.approx(cost, rel=0.01)
 
 
 def test_a_steady_load_is_cheaper_provisioned():

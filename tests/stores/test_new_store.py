@@ -48,9 +48,9 @@ def test_a_registered_store_gets_its_terms_limit_and_classes():
     acme = acme_plan(clients={"processes": 30, "pool": 10}, targets={"availability": 0.999})
     answer = acme.evaluate()
     assert acme.design.placing.system == "acme-sql"
-    assert answer.bill.parts["nodes"] == pytest.approx(2 * 3.0 * system_machine("m6g.large").on_demand, abs=2)
-    assert answer.bill.parts["storage"] == pytest.approx(2 * 100 * 0.5 * 12)
-    assert any("99.5%" in note for note in answer.to_know)
+    assert answer._decision.bill.parts["nodes"] == pytest.approx(2 * 3.0 * system_machine("m6g.large").on_demand, abs=2)
+    assert answer._decision.bill.parts["storage"] == pytest.approx(2 * 100 * 0.5 * 12)
+    assert any("99.5%" in note for note in answer._note_texts)
     assert limit_of(acme.design).connections == 250
     assert not answer.holds
 

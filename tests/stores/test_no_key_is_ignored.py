@@ -68,7 +68,9 @@ def figures(plan):
     Any setting of the clients moves their simulated recovery, so that counts only where the plan has a target for it.
     """
     answer = plan.evaluate()
-    resources = [{name: round(use, 9) for name, use in state.resources.items()} for state in answer.states.values()]
+    resources = [
+        {name: round(use, 9) for name, use in state.resources.items()} for state in answer._decision.states.values()
+    ]
     checks = [
         (check.target, check.binding, check.value and round(check.value, 12))
         for check in answer.checks

@@ -54,7 +54,7 @@ def test_redis_cluster_with_one_shard_cannot_vote():
 def test_documentdb_has_one_writer():
     answer = ask("documentdb", 12_000, 0.0, 3, 3)
     assert busiest(answer) == pytest.approx(1.2)
-    assert answer.fix is None
+    assert answer._decision.fix is None
 
 
 @pytest.mark.parametrize("cluster", [{"capacity": None}, {"nodes": 4, "machine": "i4i.2xlarge"}])
@@ -92,8 +92,8 @@ def test_a_lock_store_in_two_zones_loses_its_majority():
     described = plan("postgresql", 500, 0.8, 2, 2, placement={"coordinator": {"zones": 2}}, targets=ZONE)
     answer = described.evaluate()
     assert state(answer, "a zone lost").without_quorum == 1
-    assert answer.fix.change == {"placement.coordinator": {"members": 3, "zones": 3, "regions": 1}}
-    assert described.with_values(answer.fix.change).evaluate().holds
+    assert answer._decision.fix.change == {"placement.coordinator": {"members": 3, "zones": 3, "regions": 1}}
+    assert described.with_values(answer._decision.fix.change).evaluate().holds
 
 
 def test_an_unstated_lock_store_is_named_where_there_are_two_sites():
@@ -123,7 +123,7 @@ def test_two_shards_use_four_of_eight_nodes():
     """Each of 2 x 2 copies takes 6,000 writes of 5,000."""
     answer = ask("elasticsearch", 12_000, 0.0, 8, cluster={"capacity": 5000}, placement={"partitions": 2})
     assert busiest(answer) == pytest.approx(1.2, rel=0.01)
-    assert answer.fix.change == {"placement.partitions": 4}
+    assert answer._decision.fix.change == {"placement.partitions": 4}
 
 
 @pytest.mark.parametrize(("system", "partitions", "share"), [("kafka", 1, 1), ("mongodb", 1, 1), ("mongodb", 3, 2 / 3)])

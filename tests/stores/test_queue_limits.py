@@ -41,7 +41,7 @@ def test_a_default_limit_decides_like_a_stated_one(queue, load, key, amount):
     assert f"queues.jobs.{key}" in default.verdict
     assert raised.holds
     assert key not in raised.verdict
-    assert too_low.failure.value == pytest.approx(2)
+    assert too_low._decision.failure.value == pytest.approx(2)
     assert "in jobs" in too_low.verdict
 
 
@@ -52,7 +52,7 @@ def test_a_job_of_sqs_takes_12_hours_at_most():
 @pytest.mark.parametrize(("machine", "limit"), [("m7a.large", 1000), ("m7a.xlarge", 1000), ("m7a.2xlarge", 2000)])
 def test_a_small_broker_has_fewer_partitions(machine, limit):
     answer = ask(KAFKA | {"partitions": 3000, "machine": machine})
-    assert answer.failure.measured[:2] == (pytest.approx(3000 / limit), "partition limit")
+    assert answer._decision.failure.measured[:2] == (pytest.approx(3000 / limit), "partition limit")
 
 
 @pytest.mark.parametrize(("system", "holds"), [("Amazon MSK", True), ("Apache Kafka", True), ("Redpanda", False)])

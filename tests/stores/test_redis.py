@@ -2,6 +2,7 @@
 
 import pytest
 from asked import ask, busiest, plan, stopped
+from verdicts import advised_change
 
 
 @pytest.mark.parametrize(("nodes", "ways"), [(6, 3 + 3), (10, 5)])
@@ -121,7 +122,7 @@ def test_the_availability_target_limits_the_number_of_shards(rate, change, nodes
     found = ask("redis", rate, 0.5, nodes, 3, risks=DOWN, targets=targets, workload={"objects": None})
     if nodes == 60 and rate == 75_000:
         change = {"placement.full_coverage": False}  # what is there may stay
-    assert found.change.change == change
+    assert advised_change(found) == change
 
 
 @pytest.mark.slow

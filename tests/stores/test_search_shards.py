@@ -63,7 +63,7 @@ def test_default_shards_behave_like_stated_ones(nodes, replicas):
 def test_the_fix_for_busy_searches_adds_nodes_and_replicas_or_reindexes():
     plan = busy_plan()
     answer = plan.evaluate()
-    fixed_plan = plan.with_values(answer.fix.change)
+    fixed_plan = plan.with_values(answer._decision.fix.change)
     design = fixed_plan.design
     assert not answer.holds
     assert fixed_plan.evaluate().holds
@@ -97,7 +97,7 @@ def test_a_node_holds_1000_shard_copies():
     answer = many_shards(2).evaluate()
     assert not answer.holds
     assert says(" ".join(str(answer).split()), snapshot("shard copies per node"))
-    assert answer.fix.change == {"cluster.nodes": 3}
+    assert answer._decision.fix.change == {"cluster.nodes": 3}
     assert many_shards(2, max_node_shards=1200).evaluate().holds
 
 
@@ -110,4 +110,4 @@ def test_no_search_shrinks_a_cluster_beyond_its_shard_limit():
 def test_the_shard_limit_holds_in_a_system():
     answer = system_plan(1, nodes=2, capacity=10_000, partitions=1200).evaluate()
     assert not answer.holds
-    assert answer.fix.change == {"stores.index.nodes": 3}
+    assert answer._decision.fix.change == {"stores.index.nodes": 3}

@@ -25,7 +25,7 @@ def test_a_coordinator_needs_three_members_to_lose_a_node(system, tolerate):
 
 def test_the_fix_is_a_third_member():
     plan = plan_of(2, tolerate="node")
-    change = plan.evaluate().fix.change
+    change = plan.evaluate()._decision.fix.change
     assert change == {"placement.coordinator": {"members": 3, "zones": 1, "regions": 1}}
     assert plan.with_values(change).evaluate().holds
 

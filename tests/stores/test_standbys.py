@@ -51,7 +51,7 @@ def test_the_region_that_takes_over_gets_the_standby():
 @pytest.mark.parametrize("system", MANAGED)
 def test_a_managed_standby_is_synchronous_and_serves_no_reads(system):
     plan = servers(system, 3, reads_from="any")
-    assert max(check.value for check in plan.evaluate().missed) == pytest.approx(1.0)
+    assert max(check.value for check in plan.evaluate()._decision.missed) == pytest.approx(1.0)
     store = guarantees(plan)
     assert (store["write_copies"], store["node_failures_survived"]) == (2, 1)
     assert servers(system, 2, rate=1_000, **{"consistency.writes": "sync"}).evaluate().holds

@@ -6,6 +6,7 @@ decides.
 
 import pytest
 from asked import ask, busiest, p99, plan, state
+from verdicts import advised_change
 
 from scalemodel.plan import read_plan
 
@@ -103,7 +104,7 @@ def test_a_single_primary_of_a_cluster_cannot_be_replaced():
     """Of 1 primary none is left to vote, of 2 one, which is no majority; of 3 there are two: 3 x 2 replicas = 6."""
     answer = ask("redis", 10_000, 0.9, 2, 2, cluster={"capacity": 80_000}, targets=NODE)
     assert not answer.holds
-    assert answer.change.to_dict() == {"nodes": 6, "replicas": 2, "change": {"cluster.nodes": 6}}
+    assert advised_change(answer).to_dict() == {"nodes": 6, "replicas": 2, "change": {"cluster.nodes": 6}}
 
 
 @pytest.mark.parametrize(("system", "holds"), [("redis-sentinel", False), ("postgresql", True), ("aurora", True)])
@@ -116,7 +117,7 @@ def test_a_third_member_of_etcd_makes_one_dispensable():
     """A majority of 2 is 2, and so is that of 3."""
     answer = ask("etcd", 100, 0.5, 2, targets=NODE)
     assert not answer.holds
-    assert answer.change.to_dict() == {"nodes": 3, "replicas": 3, "change": {"cluster.nodes": 3}}
+    assert advised_change(answer).to_dict() == {"nodes": 3, "replicas": 3, "change": {"cluster.nodes": 3}}
 
 
 @pytest.mark.parametrize(("nodes", "down", "holds"), [(3, 2, False), (4, 2, False), (5, 2, True), (6, 3, False)])
@@ -131,7 +132,7 @@ def test_a_third_replica_needs_no_more_nodes():
     """A majority of 2 replicas is 2, and so is that of 3, which fit on the 3 nodes that are there."""
     answer = ask("cassandra", 1000, 0.5, 3, placement={"replicas": 2}, targets=NODE)
     assert not answer.holds
-    assert answer.change.to_dict() == {"nodes": 3, "replicas": 3, "change": {"placement.replicas": 3}}
+    assert advised_change(answer).to_dict() == {"nodes": 3, "replicas": 3, "change": {"placement.replicas": 3}}
 
 
 # --- what more nodes are good for
@@ -141,7 +142,7 @@ def test_every_member_of_etcd_does_every_write():
     """2,700 writes per second on each member, which does 2,000: however many there are."""
     answer = ask("etcd", 3000, 0.1, 3, 3, cluster={"capacity": 2000})
     assert busiest(answer) >= 1.35
-    assert answer.change.to_dict() == {"nodes": None, "replicas": None, "change": {}}
+    assert advised_change(answer).to_dict() == {"nodes": None, "replicas": None, "change": {}}
 
 
 @pytest.mark.parametrize("system", ["aurora", "postgresql", "mysql", "redis-sentinel"])
@@ -149,7 +150,7 @@ def test_a_single_primary_does_every_write(system):
     """12,000 writes per second on a server that does 10,000."""
     answer = ask(system, 15_000, 0.2, 2, 2)
     assert busiest(answer) >= 1.2
-    assert answer.change.to_dict() == {"nodes": None, "replicas": None, "change": {}}
+    assert advised_change(answer).to_dict() == {"nodes": None, "replicas": None, "change": {}}
 
 
 @pytest.mark.slow(after=3)
@@ -158,7 +159,7 @@ def test_stores_with_shards_spread_the_same_writes(system):
     """12,000 writes and 3,000 reads per second are not too much for several primaries."""
     answer = ask(system, 15_000, 0.2, 3 if system != "redis" else 2, 3 if system != "redis" else 2)
     assert not answer.holds
-    assert answer.change.design is not None
+    assert answer._decision.advised_design is not None
 
 
 def test_readers_of_aurora_share_the_reads():
@@ -169,13 +170,13 @@ def test_readers_of_aurora_share_the_reads():
     three = plan("aurora", 30_400, 29_400 / 30_400, 3, 3)
     answer = three.evaluate()
     assert not answer.holds
-    assert answer.change.change == {"cluster.nodes": 5}
-    assert busiest(three.with_values(answer.change.change).evaluate()) == pytest.approx(0.835, rel=0.01)
+    assert advised_change(answer) == {"cluster.nodes": 5}
+    assert busiest(three.with_values(advised_change(answer)).evaluate()) == pytest.approx(0.835, rel=0.01)
 
 
 def test_aurora_has_no_more_than_fifteen_readers():
     """15 x 10,000 = 150,000 of 250,000 reads per second."""
-    assert ask("aurora", 250_000, 0.999, 2, 2).change.design is None
+    assert ask("aurora", 250_000, 0.999, 2, 2)._decision.advised_design is None
 
 
 def test_losing_the_only_node_of_a_zone_overloads_the_remaining_replicas():
@@ -198,7 +199,7 @@ def test_five_nodes_in_uneven_zones_are_enough():
     answer = ask("cassandra", 9000, 1.0, 5, 3, targets={"utilisation": "80 %", **NODE})
     assert busiest(answer, "a node lost") == pytest.approx(0.75, rel=0.01)
     assert answer.holds
-    assert answer.change.to_dict() == {"nodes": 5, "replicas": 3, "change": {}}
+    assert advised_change(answer).to_dict() == {"nodes": 5, "replicas": 3, "change": {}}
 
 
 # --- what limits a node or a partition
@@ -277,7 +278,7 @@ def test_one_node_is_an_instance_of_spanner():
     """Its three replicas are the service's; 1,000 requests per second are far less than one node does."""
     answer = ask("spanner", 1000, 0.8, 1)
     assert answer.holds
-    assert answer.change.design.nodes == 1
+    assert answer._decision.advised_design.nodes == 1
 
 
 # --- who has not seen the last write
@@ -339,5 +340,5 @@ def test_growth_of_sixty_without_a_unit_is_rejected_as_ambiguous(tmp_path):
     with pytest.raises(ValueError, match=r'workload.growth is 60 without a unit: write "60%"'):
         read_plan(file)
     file.write_text(written.replace("GROWTH", '"60 %"'), encoding="utf-8")
-    grown = next(each for each in read_plan(file).evaluate().states if each.name == "Next year")
+    grown = next(each for each in read_plan(file).evaluate()._decision.states if each.name == "Next year")
     assert grown.rate == pytest.approx(16_000)

@@ -24,7 +24,7 @@ def trees():
     ("finder", "example", "allowed"),
     [
         (plain_code.vague_variables, "[each for each in nodes]", 0),
-        (plain_code.promise_identifiers, "evaluation.promises", 120),  # released keywords and attributes
+        (plain_code.promise_identifiers, "evaluation.promises", 30),  # released keywords of the models
         (plain_code.packed_assignments, "low, high = 0, 1", 80),  # swaps and true pairs
         (plain_code.long_packed_assignments, "a, b, c = 1, 2, 3", 0),
         (plain_code.nested_conditionals, "1 if a else 2 if b else 3", 0),

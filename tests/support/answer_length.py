@@ -36,7 +36,7 @@ def prose(answer, evaluation):
     lines = (line for line in str(answer).splitlines() if line not in table_lines and not TABLE_LINE.search(line))
     text = " ".join(word for line in lines for word in line.removeprefix("- ").split())
     warnings = [note.text for note in evaluation._table_notes if note.kind in ("file", "doubt", "risk")]
-    warnings += [*evaluation.file_warnings, evaluation.warning, *evaluation.words.risks]
+    warnings += [*evaluation.file_warnings, evaluation._uncovered_text, *evaluation._decision.words.risks]
     for omitted in (*warnings, *map(tradeoff_text, answer.options)):
         text = text.replace(" ".join(omitted.split()), "")
     return text

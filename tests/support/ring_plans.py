@@ -16,7 +16,7 @@ def ring(dotted_keys=(), **keys):
 
 def reported(plan, name):
     """Return a figure of ``evaluate --all`` by its identifier."""
-    (value,) = (figure.value for figure in plan.evaluate().numbers if figure.name == name)
+    (value,) = (figure.value for figure in plan.evaluate()._numbers if figure.name == name)
     return value
 
 

@@ -20,8 +20,9 @@ tables in Python with `Plan.of`.
 ...     cluster={"nodes": 24, "zones": 3, "capacity": 15_000},
 ...     targets={"utilisation": "70%", "tolerate": "zone"},
 ... )
->>> print(plan.evaluate().finding)
-All targets met. Headroom: 17% (limit: busiest node utilisation with one zone down).
+>>> evaluation = plan.evaluate()
+>>> evaluation.holds, round(evaluation.headroom, 2)
+(True, 0.17)
 """
 
 from typing import TYPE_CHECKING

@@ -20,6 +20,7 @@ sys.path.insert(0, str(Path(__file__).parents[2]))
 from reference.simulated_stores import simulate
 from reference.simulated_stores_plan import number, read
 from reference.simulated_stores_rules import STORES
+from verdicts import advised_change
 
 from scalemodel.plan import Evaluation, Plan
 from scalemodel.plan.cluster_model.moves.sizes import resized
@@ -193,20 +194,19 @@ def advised(plan: Tables, answer: Evaluation) -> tuple[bool | None, bool | None]
     None is for a value near its limit, for a size that no cluster of this store can have, for advice that changes more
     than the size, and for what the simulation does not know, such as a cache.
     """
-    advice = answer.change
-    if advice.design is None or advice.design.nodes > MOST_NODES or UNSIMULATED_KEYS & advice.change.keys():
+    change = advised_change(answer)
+    design = answer._decision.advised_design
+    if design is None or design.nodes > MOST_NODES or UNSIMULATED_KEYS & change.keys():
         return None, None
-    enough = changed(plan, advice.change)
+    enough = changed(plan, change)
     passes = holds(enough)
     if (
-        advice.change != resized(answer.model.design, replace(answer.model.design, nodes=advice.design.nodes))
-        or advice.design.placing.partition
+        change != resized(answer.model.design, replace(answer.model.design, nodes=design.nodes))
+        or design.placing.partition
     ):
         return passes, None  # a service chooses the number of its partitions
     try:
-        less = changed(
-            enough, resized(advice.design, replace(advice.design, nodes=advice.design.nodes - advice.design.step))
-        )
+        less = changed(enough, resized(design, replace(design, nodes=design.nodes - design.step)))
         Plan.of(**less)
     except ValueError:
         return passes, None
@@ -268,7 +268,7 @@ def main() -> None:
             for said, right in zip(("passes", "one step less fails"), advised(plan, evaluation), strict=True):
                 sizes[store] += [] if right is None else [right]
                 if right is False:
-                    print(f"{store:14} {which:3} not so in the simulation: {said} with {evaluation.change.change}")
+                    print(f"{store:14} {which:3} not so in the simulation: {said} with {advised_change(evaluation)}")
         for row in rows:
             counts[store].append(row["agrees"])
             if not (options.quiet and row["agrees"]):

@@ -4,6 +4,7 @@ import random
 
 import pytest
 from inline_snapshot import snapshot
+from verdicts import advised_change
 from wording import says
 
 from scalemodel.plan import Plan, read_plan
@@ -58,7 +59,7 @@ def test_observed_cpu_defines_the_capacity_without_a_machine():
     reads = 0.7 * (0.6 + 2 * 0.4)  # once for the request, and on two replicas
     healthy, degraded = (reads + 0.3 * (0.6 + replicas * 0.4) for replicas in (3, 2))
     assert shares == pytest.approx([0.30, 0.45, 0.45 * 6 / 4 * degraded / healthy], abs=0.005)
-    assert plan.replace(rate=16_000).evaluate().change.change == {"cluster.nodes": 12}
+    assert advised_change(plan.replace(rate=16_000).evaluate()) == {"cluster.nodes": 12}
 
 
 @pytest.mark.parametrize(
@@ -116,7 +117,7 @@ def test_a_primary_that_serves_its_load_is_no_longer_reported_as_overloaded():
     )
     evaluation = plan_of(tables, observed=observed | {"iops": 6000}).evaluate()
     assert evaluation.holds
-    assert evaluation.limit.factor == pytest.approx(0.7 / 0.45, rel=0.01)
+    assert evaluation._decision.limit.factor == pytest.approx(0.7 / 0.45, rel=0.01)
 
 
 def test_observed_disk_is_that_of_the_fullest_node():
@@ -158,16 +159,16 @@ def test_another_store_keeps_only_the_data():
 def test_a_change_that_states_the_capacity_replaces_the_observed_cpu():
     plan = plan_of(CASSANDRA).replace(capacity=23_000)
     assert cpu_of(plan) == pytest.approx(0.2, abs=0.001)
-    assert "observed.cpu is not used" in " ".join(plan.evaluate().to_know)
+    assert "observed.cpu is not used" in " ".join(plan.evaluate()._note_texts)
 
 
 @pytest.mark.slow
 def test_a_fix_that_changes_the_context_includes_the_line_for_it():
     workload = {"objects": 10**6, "hottest": "30%", "read_fraction": 0.99, "rate": 30_000}
     evaluation = plan_of(CASSANDRA, workload=workload).evaluate()
-    change = evaluation.change.change
+    change = advised_change(evaluation)
     assert change["observed.cache"] == "not set"
-    assert '`cache = "not set"` to [observed]' in evaluation.advice
+    assert '`cache = "not set"` to [observed]' in evaluation._advice_sentences
     tables = {"workload": dict(workload)}
     for key, value in change.items():
         tables.setdefault(key.partition(".")[0], {})[key.partition(".")[2]] = value
@@ -285,13 +286,13 @@ def test_a_pass_that_needs_the_cpu_to_fall_with_the_load_is_an_estimate():
 @pytest.mark.slow
 def test_notes_say_what_was_observed_and_what_is_not_measured():
     plan = plan_of(POSTGRESQL)
-    notes = " ".join(plan.evaluate().to_know)
+    notes = " ".join(plan.evaluate()._note_texts)
     assert says(notes, snapshot("Observed design: {} requests/s on {} nodes of r6i.2xlarge"), "12k", 3)
     assert "observed.cpu" not in notes
     assert "cluster.cpu" not in [default.key for default in plan.assumed]
     other_family = plan.replace(machine="r6g.4xlarge", alpha=0.9)
     assert cpu_of(other_family) == pytest.approx(0.225)
-    notes = " ".join(other_family.evaluate().to_know)
+    notes = " ".join(other_family.evaluate()._note_texts)
     assert says(notes, snapshot("a vCPU is as fast as an observed one"))
 
 

@@ -5,6 +5,7 @@ import math
 import pytest
 from inline_snapshot import snapshot
 from small_plans import even
+from verdicts import advised_change, check_rows
 from wording import says
 
 from scalemodel.plan import Clients, Targets, evaluate
@@ -34,7 +35,7 @@ def test_one_retry_prevents_recovery_at_high_utilisation():
 def test_a_plan_without_clients_has_no_recovery_target():
     silent = even(**ONE).evaluate()
     assert silent.model.recovery is None
-    assert "recovery" not in silent.promises["promise"].tolist()
+    assert "recovery" not in [row["target"] for row in check_rows(silent)]
 
 
 def test_a_circuit_breaker_allows_recovery():
@@ -50,7 +51,7 @@ def test_a_stated_recovery_target_replaces_the_default():
 def test_more_nodes_allow_recovery():
     """Load times attempts below 1 is the rule: so many nodes are found, and one step fewer is not enough."""
     answer = plan(280, attempts=2, backoff="none").evaluate()
-    assert answer.change.change == {"cluster.nodes": 2}
+    assert advised_change(answer) == {"cluster.nodes": 2}
 
 
 def test_clients_compare_by_value_and_a_recovery_target_needs_them():

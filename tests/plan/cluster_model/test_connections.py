@@ -3,6 +3,7 @@
 import math
 
 import pytest
+from verdicts import advised_change
 
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.model import ClusterModel
@@ -42,7 +43,7 @@ def test_calls_in_flight_fill_the_pool_and_open_no_connections():
     answer = plan.evaluate()
     assert state(plan).resources == pytest.approx({"CPU": 0.4, "pool": 2.09, "connections": 0.209}, abs=0.005)
     assert not answer.holds
-    assert answer.change.change == {"clients.max_concurrent": 262}
+    assert advised_change(answer) == {"clients.max_concurrent": 262}
 
 
 @pytest.mark.parametrize(
@@ -66,24 +67,24 @@ def test_the_fix_is_a_pool_a_pooler_or_the_limit(keys, resource, share, fix):
     answer = changed(keys).evaluate()
     assert state(changed(keys)).resources[resource] == pytest.approx(share)
     assert not answer.holds
-    assert answer.change.change == fix
+    assert advised_change(answer) == fix
     assert changed(keys | fix).evaluate().holds
 
 
 def test_more_shards_are_not_the_fix():
     keys = {"system": "cassandra", "cluster.nodes": 6, "cluster.max_connections": 2}
-    assert list(changed(keys).evaluate().change.change) == ["cluster.max_connections"]
+    assert list(advised_change(changed(keys).evaluate())) == ["cluster.max_connections"]
 
 
 def test_a_larger_pool_can_need_a_higher_limit():
     keys = pools(10, 5) | {"latency.read": {"law": "exponential", "mean": "50 ms"}}
-    assert changed(keys).evaluate().change.change == {"clients.pool": 13, "cluster.max_connections": 140}
+    assert advised_change(changed(keys).evaluate()) == {"clients.pool": 13, "cluster.max_connections": 140}
 
 
 def test_the_pool_falls_under_the_utilisation_target_and_the_limit_does_not():
     target = {"targets.utilisation": 0.7}
     assert changed(pools(5, 5)).evaluate().holds
-    assert changed(pools(5, 5) | target).evaluate().change.change == {"clients.pool": 6}
+    assert advised_change(changed(pools(5, 5) | target).evaluate()) == {"clients.pool": 6}
     assert changed(pools(5, 19) | target).evaluate().holds
 
 
@@ -106,7 +107,7 @@ def test_a_default_limit_fails_a_plan_with_or_without_pools():
     slow = changed({"latency.read": {"law": "exponential", "mean": "100 ms"}}).evaluate()
     assert not slow.holds
     assert "need 200 connections" in slow.verdict
-    assert "default of PostgreSQL" in changed(pools(5, 40)).evaluate().finding
+    assert "default of PostgreSQL" in changed(pools(5, 40)).evaluate()._finding
     assert "connections" not in PRIMARY.evaluate().verdict
     assert "connections" not in state(PRIMARY).resources
 
@@ -172,9 +173,9 @@ def test_scenarios_of_an_uncertain_load_count_the_connections():
 def test_observed_connections_limit_the_headroom():
     observed = {"observed": {"rate": 2_000, "nodes": 3, "connections": 320}, "cluster.max_connections": 500}
     answer = changed(observed).evaluate()
-    assert answer.limit.target.metric.name == "connections"
-    assert answer.limit.factor == pytest.approx(500 / 320)
-    assert list(changed(observed | {"workload.rate": 4_000}).evaluate().change.change) == ["cluster.pooler"]
+    assert answer._decision.limit.target.metric.name == "connections"
+    assert answer._decision.limit.factor == pytest.approx(500 / 320)
+    assert list(advised_change(changed(observed | {"workload.rate": 4_000}).evaluate())) == ["cluster.pooler"]
 
 
 @pytest.mark.parametrize(

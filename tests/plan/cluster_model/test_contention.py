@@ -253,7 +253,7 @@ def test_the_question_has_the_limit_and_the_levers():
     assert answer.worst_read_p99 == pytest.approx(0.012, rel=0.01)
     assert answer.max_rate == pytest.approx(30_000, rel=0.01)
     assert answer._analysis.p99_with_twice_the_cpu == pytest.approx(0.008 * (1 + 0.5 / 3), rel=0.01)
-    assert plan.evaluate().limit.factor == pytest.approx(1.5, rel=0.01)
+    assert plan.evaluate()._decision.limit.factor == pytest.approx(1.5, rel=0.01)
 
 
 def test_the_question_is_about_writes_if_their_target_is_the_tighter_one():

@@ -98,7 +98,7 @@ def test_hedges_that_overload_the_nodes_allow_no_recovery():
 
 def test_the_headroom_includes_the_hedges_that_more_load_causes():
     plan = hedged("8 ms", budget="window").with_values({"targets.read_p99": None, "targets.utilisation": 0.4})
-    at_limit = plan.replace(rate=20_000 * plan.evaluate().limit.factor)
+    at_limit = plan.replace(rate=20_000 * plan.evaluate()._decision.limit.factor)
     assert peak(at_limit).utilisation.median == pytest.approx(0.4, rel=0.005)
 
 
@@ -181,8 +181,8 @@ def test_timeouts_at_peak_get_a_warning_and_miss_a_latency_target():
     plan = exponential(contention=1, timeout="80 ms").replace(peak=3)  # exp(-8 × 0.4) of the reads at peak
     assert says(" ".join(plan.evaluate().to_dict()["warnings"]), snapshot("{} of the requests at peak fail"), "4.1%")
     evaluation = plan.with_values({"targets.read_p99": "1 s"}).evaluate()
-    assert evaluation.failure.measured.failed == pytest.approx(math.exp(-3.2), rel=0.01)
-    assert evaluation.limit.factor == pytest.approx((1 - math.log(100) / 8) / 0.6, rel=0.01)
+    assert evaluation._decision.failure.measured.failed == pytest.approx(math.exp(-3.2), rel=0.01)
+    assert evaluation._decision.limit.factor == pytest.approx((1 - math.log(100) / 8) / 0.6, rel=0.01)
     assert says(evaluation.verdict, snapshot("{} of the reads fail"), "4.1%")
 
 

@@ -31,7 +31,7 @@ def with_hot_key(read_fraction, system="cassandra"):
 
 
 def tried_keys(plan):
-    model = plan.evaluate().planned
+    model = plan.evaluate()._decision.planned
     return {key for remedy in model.remedies(next(missed_checks(model))) for key in remedy.change}
 
 

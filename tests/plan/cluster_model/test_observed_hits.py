@@ -118,7 +118,9 @@ def test_library_cluster_and_system_agree_by_edit_or_replace(seed, read):
         read(text).with_values({"items.nodes": nodes}),
     ):
         assert system.system.parts["items"].hits == pytest.approx(expected)
-        assert system.evaluate().limit.factor == pytest.approx(0.7 * min(0.21 / (1 - expected), 2.4), rel=0.01)
+        assert system.evaluate()._decision.limit.factor == pytest.approx(
+            0.7 * min(0.21 / (1 - expected), 2.4), rel=0.01
+        )
 
 
 @seeds
@@ -330,7 +332,7 @@ def test_a_store_with_a_cache_follows_the_rule_inside_a_system(hits, read):
         f"observed = {{ rate = 2600, nodes = 3, cpu = 50, hits = {hits}, cache.objects = 2e6 }}"
     )
     plan = read(SYSTEM.replace("capacity = 1_400", store))
-    assert plan.evaluate().limit.factor == pytest.approx(0.7 / 0.5 * 0.13 / 0.13**0.5**0.2, rel=0.01)
+    assert plan.evaluate()._decision.limit.factor == pytest.approx(0.7 / 0.5 * 0.13 / 0.13**0.5**0.2, rel=0.01)
 
 
 def test_stated_hits_do_not_rise(read):

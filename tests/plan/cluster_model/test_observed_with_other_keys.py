@@ -31,7 +31,9 @@ def test_a_smaller_class_keeps_the_default_connection_limit():
     """)
     answer = plan.replace(machine="db.r6g.large").evaluate().to_dict()
     assert "connections" not in answer["unchecked_resources"]
-    missed = plan.replace(machine="db.r6g.large").evaluate().missed  # 16 GiB allow fewer than 1,800 connections
+    missed = (
+        plan.replace(machine="db.r6g.large").evaluate()._decision.missed
+    )  # 16 GiB allow fewer than 1,800 connections
     assert "connections" in {check.target.metric.name for check in missed}
 
 
@@ -74,7 +76,7 @@ def test_advice_that_adds_a_zone_to_a_store_of_two_nodes():
         machine = "db.r6g.large"
         observed = { rate = 900, nodes = 2, machine = "db.r6g.large", cpu = "80%", disk = "300 GB" }
     """).evaluate()
-    assert evaluation.fix is not None
+    assert evaluation._decision.fix is not None
     assert evaluation.to_dict()["advice"]["change"]
 
 
@@ -91,6 +93,6 @@ def test_a_capped_disk_stays_behind_the_measured_cpu_in_a_failure():
         ).evaluate()
         for iops in ({}, {"iops": 15_000})
     )
-    assert {state.bottleneck for state in guessed.states.values()} == {"CPU"}
+    assert {state.bottleneck for state in guessed._decision.states.values()} == {"CPU"}
     assert guessed.headroom == pytest.approx(measured.headroom, abs=0.001)
     assert "nearly saturated disk" in " ".join(str(guessed).split())

@@ -55,7 +55,7 @@ def test_percentiles_are_told_from_other_metrics():
 
 
 def test_a_review_shows_the_limit_as_a_time():
-    targets = plan_of(read_p95="20 ms").evaluate().planned.targets
+    targets = plan_of(read_p95="20 ms").evaluate()._decision.planned.targets
     assert [_limit_text(target) for target in targets if target.metric.name == "read_p95"] == ["20 ms"]
 
 
@@ -110,7 +110,10 @@ def test_a_p95_that_no_size_meets_leaves_the_figures_and_the_advice():
         plan = plan_of({"read": Exponential(0.002)}, **{name: "1 ms"})
         comparison = plan.compare(capacity=[100_000, 200_000], sized=True)
         outcomes.append(
-            ([option.has_figures for option in comparison._records], concerns("tail-latency", plan.evaluate().missed))
+            (
+                [option.has_figures for option in comparison._records],
+                concerns("tail-latency", plan.evaluate()._decision.missed),
+            )
         )
     assert outcomes == [([True, True], True)] * 2
 

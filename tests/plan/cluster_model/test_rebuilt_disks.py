@@ -38,18 +38,18 @@ def test_the_other_node_of_the_zone_needs_room_for_a_lost_node(system):
     assert judged(evaluation) == pytest.approx(2 * evaluation.model.fullest_disk)
     assert question.disk_after == pytest.approx(judged(evaluation))
     assert question.change == {"cluster.nodes": 9}
-    assert says(evaluation.finding, snapshot("rebuilds a lost node"))
+    assert says(evaluation._finding, snapshot("rebuilds a lost node"))
     larger = plan(system, nodes=9).evaluate()
     assert larger.holds
-    assert any("rebuilds a lost node" in note for note in larger.to_know)
+    assert any("rebuilds a lost node" in note for note in larger._note_texts)
 
 
 def test_without_tolerate_it_is_a_warning():
     evaluation = plan(tolerate=None).evaluate()
     assert evaluation.holds
-    [warning] = evaluation.words.risks
+    [warning] = evaluation._decision.words.risks
     assert "targets.tolerate" in warning
-    assert plan(nodes=9, tolerate=None).evaluate().words.risks == []
+    assert plan(nodes=9, tolerate=None).evaluate()._decision.words.risks == []
 
 
 @pytest.mark.slow(after=1)
@@ -88,7 +88,7 @@ def test_a_store_in_a_system_is_judged_as_it_is_alone():
     }
     evaluation = Plan.of(**tables, targets={"tolerate": "zone"}).evaluate()
     assert judged(evaluation) == pytest.approx(judged(plan().evaluate()))
-    assert any("db rebuilds a lost node" in warning for warning in Plan.of(**tables).evaluate().words.risks)
+    assert any("db rebuilds a lost node" in warning for warning in Plan.of(**tables).evaluate()._decision.words.risks)
 
 
 def test_an_index_rebuilds_a_lost_zone_in_the_other_two():
@@ -129,7 +129,7 @@ def layout(system, nodes, zones, replicas, tolerate, data="1 TB", **tables):
 def test_a_disk_has_room_for_the_whole_tolerated_failure(keys, copies_per_node, named):
     evaluation = layout(*keys).evaluate()
     assert judged(evaluation) == pytest.approx(copies_per_node, rel=0.01)
-    assert f"a lost {named} on" in rebuild_note(evaluation.planned)
+    assert f"a lost {named} on" in rebuild_note(evaluation._decision.planned)
 
 
 def test_the_failure_of_an_event_is_not_added_to_that_of_the_peak():

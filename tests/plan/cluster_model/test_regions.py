@@ -27,7 +27,7 @@ REGIONS = {
 def states(level, *situations, replicas=6):
     plan = orders(**REGIONS, placement__replicas=replicas, consistency={"reads": level, "writes": level})
     answer = evaluate(plan.design, plan.workload, Targets(tolerate="region"))
-    by_name = {situation.name: state for situation, state in answer.states.items()}
+    by_name = {situation.name: state for situation, state in answer._decision.states.items()}
     return [by_name[name] for name in situations]
 
 
@@ -67,7 +67,7 @@ def test_a_design_that_must_survive_a_region_is_sized_for_it():
         int(
             orders(**REGIONS | {"workload__rate": 60_000}, targets={"utilisation": "70 %", "tolerate": lost})
             .evaluate()
-            .change.design.nodes
+            ._decision.advised_design.nodes
         )
         for lost in ("zone", "region")
     ]
@@ -106,8 +106,10 @@ def test_a_zone_failure_that_breaks_the_quorum_is_not_tolerated():
     targets = {"tolerate": "zone", "utilisation": "70 %"}
     answer = even(workload__rate=100, consistency={"reads": "ONE", "writes": "ALL"}, targets=targets).evaluate()
     assert not answer.holds
-    assert says(answer.words.failure(answer.failure), snapshot("{} of the keys lose their quorum"), "8.3%")
-    assert says(answer.finding, snapshot("with one zone down at any load: all keys lose their quorum"))
+    assert says(
+        answer._decision.words.failure(answer._decision.failure), snapshot("{} of the keys lose their quorum"), "8.3%"
+    )
+    assert says(answer._finding, snapshot("with one zone down at any load: all keys lose their quorum"))
 
 
 @pytest.mark.parametrize(("level", "asked"), [("LOCAL_QUORUM", 2), ("EACH_QUORUM", 4)])
@@ -199,7 +201,7 @@ def test_the_assumed_leader_region_is_reported():
     trips = [{"between": ["a", "b"], "seconds": 0.01}]
     cluster = {"regions": {"a": 3, "b": 3}, "capacity": 10_000, "round_trips": trips}
     for system, said in (("kafka", True), ("etcd", False)):
-        notes = Plan.of(system=system, workload={"rate": 100}, cluster=cluster).evaluate().to_know
+        notes = Plan.of(system=system, workload={"rate": 100}, cluster=cluster).evaluate()._note_texts
         assert any("every leader in a." in note for note in notes) == said
 
 

@@ -78,6 +78,6 @@ def test_a_region_whose_load_the_others_cannot_carry_counts_in_full(rate, events
 @pytest.mark.parametrize(("nodes", "rate"), [(6, 24_000), (240, 1_000_000)])
 def test_the_fix_has_the_fewest_nodes_that_carry_a_failed_region(nodes, rate):
     evaluation = two_regions(nodes, rate).evaluate()
-    fewest = evaluation.planned.fewest_nodes()
+    fewest = evaluation._decision.planned.fewest_nodes()
     assert two_regions(fewest, rate).evaluate().holds
     assert not two_regions(fewest - 6, rate).evaluate().holds

@@ -5,6 +5,7 @@ import json
 import pytest
 from click.testing import CliRunner
 from inline_snapshot import snapshot
+from verdicts import advised_change, missed_targets
 from wording import says
 
 from scalemodel.cli import main
@@ -32,7 +33,7 @@ def used(answer, component="cluster"):
 
 def fixed_nodes(answer):
     assert not answer.holds
-    return answer.change.design.nodes
+    return answer._decision.advised_design.nodes
 
 
 @pytest.mark.weekly
@@ -40,18 +41,18 @@ def test_large_values_fill_the_network_of_redis():
     """1,200 MB/s from 3 primaries are 410% of the baseline, of which 80% can be used. 13 primaries are the least."""
     answer = plan("redis", 12_000, 1, 50_000, "100 kB", 6, "r7a.large").evaluate()
     assert used(answer)["network out"] == pytest.approx(4.10 / 0.8, rel=0.01)
-    assert "network out (515" in answer.finding
+    assert "network out (515" in answer._finding
     assert fixed_nodes(answer) >= 26
-    (other,) = (fix for fix in answer.search.alternatives if fix.disruption == "migrate")
+    (other,) = (fix for fix in answer._decision.search.alternatives if fix.disruption == "migrate")
     assert other.model.design.node.network_limit > 3 * answer.model.design.node.network_limit
-    assert other.model.cost < answer.fix.model.cost
+    assert other.model.cost < answer._decision.fix.model.cost
 
 
 def test_three_consumer_groups_fill_the_network_and_the_disks_of_kafka():
     answer = plan("kafka", 240_000, 0.75, None, "10 kB", 3, "i3en.xlarge").replace(retention="5 min").evaluate()
     assert used(answer)["network out"] == pytest.approx(1000 / 525 / 0.8, rel=0.01)
     assert used(answer)["disk bandwidth"] == pytest.approx(1.8, rel=0.01)
-    assert "network out" in answer.finding
+    assert "network out" in answer._finding
     assert fixed_nodes(answer) >= 6
 
 
@@ -59,7 +60,7 @@ def test_three_consumer_groups_fill_the_network_and_the_disks_of_kafka():
 def test_cold_reads_exceed_the_link_to_the_volumes():
     answer = plan("scylladb", 90_000, 1, 2 * 10**9, "1 kB", 3, "r7a.4xlarge").evaluate()
     assert used(answer)["disk operations"] == pytest.approx(2 * 60_000 * (1 - 65.5 / 2000) / 20_000, rel=0.01)
-    assert "disk operations" in answer.finding
+    assert "disk operations" in answer._finding
     assert fixed_nodes(answer) >= 8
 
 
@@ -75,14 +76,14 @@ def test_cassandra_needs_room_for_compaction():
 def test_small_keys_take_more_memory_than_their_values(system, nodes):
     """1.5 billion keys of 142 B are 213 GB. A shard holds 90% of 16.4 GB, or 75% of 14 GB in ElastiCache."""
     answer = plan(system, 30_000, 0.9, 1_500_000_000, "20 B", 6, "r7a.large").evaluate()
-    assert "memory" in answer.finding
+    assert "memory" in answer._finding
     assert fixed_nodes(answer) == nodes
 
 
 @pytest.mark.slow
 def test_no_number_of_members_helps_etcd_with_twenty_gigabytes():
     answer = plan("etcd", 500, 0.9, 2_000_000, "10 kB", 3, "i4i.xlarge").evaluate()
-    assert (answer.holds, answer.fix) == (False, None)
+    assert (answer.holds, answer._decision.fix) == (False, None)
     assert used(answer)["database size"] == pytest.approx(20e9 / (8 * GiB))
     large = plan("etcd", 500, 0.9, 300_000, "10 kB", 3, "i4i.xlarge").evaluate()
     assert large.holds
@@ -128,26 +129,26 @@ def test_above_the_advised_disk_usage_the_verdict_warns_and_never_shrinks_the_cl
     answer = given.evaluate()
     assert (answer.holds, "advises" in answer.verdict) == (True, warns)
     assert (
-        answer.change.design.nodes
+        answer._decision.advised_design.nodes
         == optimize(given).design.nodes
         == explore(given, cache=[0]).kept["nodes"].min()
         == enough
     )
     stated = given.with_values({"targets.disk": 0.8}).evaluate()
-    assert (stated.change.design.nodes, "advised" in stated.verdict) == (24, False)
+    assert (stated._decision.advised_design.nodes, "advised" in stated.verdict) == (24, False)
 
 
 def test_a_faster_volume_is_advised_where_it_costs_less_than_nodes():
     answer = plan("scylladb", 6000, 1, 2 * 10**9, "1 kB", 3, "r7a.4xlarge", iops=3000).evaluate()
-    volume = next(other for other in answer.search.alternatives if "cluster.iops" in other.change)
+    volume = next(other for other in answer._decision.search.alternatives if "cluster.iops" in other.change)
     assert volume.change == {"cluster.iops": 13_000}  # 4,000 reads x 97% x 2 / 70%, and a tenth more
-    assert volume.model.cost < answer.fix.model.cost
+    assert volume.model.cost < answer._decision.fix.model.cost
 
 
 @pytest.mark.slow
 def test_a_primary_that_more_nodes_do_not_help_gets_a_larger_machine():
     given = plan("postgresql", 40_000, 0.2, 10**6, "200 B", 3, "m6i.large")
-    change = given.evaluate().change.change
+    change = advised_change(given.evaluate())
     assert set(change) == {"cluster.machine"}
     assert given.with_values(change).evaluate().holds
 
@@ -190,9 +191,9 @@ def test_the_command_prints_three_designs_and_all_resources(tmp_path):
 
 
 def test_unchecked_resources_and_on_demand_prices_are_reported():
-    notes = plan("cassandra", 100, 0.5, 10**6, "1 kB", 3, capacity=1000).evaluate().to_know
+    notes = plan("cassandra", 100, 0.5, 10**6, "1 kB", 3, capacity=1000).evaluate()._note_texts
     assert says(notes, snapshot("Not checked: network, disk I/O and disk space. Set cluster.machine."))
-    assert any("on-demand" in note for note in plan("redis", 1, 1, 9, 9, 6, "Standard_E8ds_v5").evaluate().to_know)
+    assert any("on-demand" in note for note in plan("redis", 1, 1, 9, 9, 6, "Standard_E8ds_v5").evaluate()._note_texts)
 
 
 def system(rate, calls, targets=None, **components):
@@ -209,14 +210,14 @@ def test_a_store_within_a_system_has_the_resources_that_it_has_alone():
     answer = system(12_000, ["pages"], stores={"pages": keys})
     alone = plan("redis", 12_000, 1, 50_000, "100 kB", 6, "r7a.large").evaluate()
     assert used(answer, "pages") == pytest.approx(used(alone))
-    assert "network out" in answer.finding
-    assert answer.change["stores.pages.nodes"] >= 26
+    assert "network out" in answer._finding
+    assert advised_change(answer)["stores.pages.nodes"] >= 26
 
 
 @pytest.mark.slow
 def test_a_store_within_a_system_keeps_its_fill_level():
     keys = {"system": "cassandra", "nodes": 6, "machine": "i4i.2xlarge", "objects": 3.2e9, "object_bytes": "1 kB"}
-    assert system(100, ["orders"], stores={"orders": keys}).change == {"stores.orders.nodes": 9}
+    assert advised_change(system(100, ["orders"], stores={"orders": keys})) == {"stores.orders.nodes": 9}
     assert system(100, ["orders"], {"disk": 0.9}, stores={"orders": keys}).holds
 
 
@@ -230,7 +231,7 @@ def test_kafka_as_a_queue_has_the_resources_that_it_has_as_a_cluster():
     )
     assert {name: as_queue[name] for name in alone} == pytest.approx(alone, rel=0.01)
     assert as_queue["disk space"] == pytest.approx((600e6 * 3600 + 96 * 2**30) / 2.5e12, rel=0.01)
-    assert "events disk" in [cell.promise for cell in answer.cells if cell.missed]
+    assert "events disk" in missed_targets(answer)
 
 
 @pytest.mark.slow

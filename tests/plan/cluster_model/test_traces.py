@@ -118,7 +118,7 @@ def test_evaluate_has_the_hit_ratio_of_mrc_on_real_traces(real_trace, tmp_path):
         f"[cluster]\nnodes = 3\ncapacity = 5000\n[cache]\nobjects = {size}\n",
         encoding="utf-8",
     )
-    numbers = read_plan(tmp_path / "plan.toml").evaluate().numbers
+    numbers = read_plan(tmp_path / "plan.toml").evaluate()._numbers
     assert next(number.value for number in numbers if number.name == "hit ratio") == pytest.approx(expected, abs=1e-6)
 
 
@@ -172,7 +172,7 @@ def test_objects_that_the_trace_has_not_seen_count_for_storage_only(keys, path):
 def test_a_trace_is_too_short_if_filling_the_cache_takes_much_of_it(path):
     def note(size):
         plan = plan_of(path, {"objects": size})
-        return " ".join(note for note in plan.evaluate().to_know if "too short" in note)
+        return " ".join(note for note in plan.evaluate()._note_texts if "too short" in note)
 
     assert note(300) == ""
     assert says(note(1000), snapshot("up to {} points too low"), 5)
@@ -282,9 +282,9 @@ def test_without_a_trace_a_recommended_cache_is_called_an_estimate(command):
 
 
 def test_no_estimate_is_mentioned_with_a_trace_or_without_a_cache(path):
-    assert FORMULA_HITS not in " ".join(plan_of(path, {"objects": 50}).evaluate().to_know)
+    assert FORMULA_HITS not in " ".join(plan_of(path, {"objects": 50}).evaluate()._note_texts)
     idle = Plan.of(workload={"rate": 10, "objects": 1000, "alpha": 0.5}, cluster={"nodes": 3, "capacity": 1000})
-    assert FORMULA_HITS not in " ".join(idle.evaluate().to_know)
+    assert FORMULA_HITS not in " ".join(idle.evaluate()._note_texts)
 
 
 def test_mistakes_name_the_key(path):

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 from inline_snapshot import snapshot
 from small_plans import even
+from verdicts import advised_change
 from wording import says
 
 from scalemodel.placement import CassandraRing
@@ -55,9 +56,9 @@ def test_a_zone_and_a_node_may_be_lost_at_once():
 
 def test_an_uneven_cluster_grows_in_its_smallest_zone():
     plan = sized({"a": 12, "b": 12, "c": 6}, workload__rate=60_000, targets={"utilisation": "70 %"})
-    change = plan.evaluate().change.change
+    change = advised_change(plan.evaluate())
     assert change["cluster.zones"]["c"] > 6
-    assert f": {change['cluster.zones']['c']} in c (now 6)" in plan.evaluate().advice
+    assert f": {change['cluster.zones']['c']} in c (now 6)" in plan.evaluate()._advice_sentences
     assert plan.with_values(change).evaluate().holds
 
 
@@ -108,10 +109,10 @@ def test_more_confidence_takes_more_nodes():
         Plan.of(**tables, targets={"utilisation": "70 %", "tolerate": "zone"} | confidence).evaluate()
         for confidence in ({}, {"confidence": "95 %"})
     )
-    assert sure.change.design.nodes > usual.change.design.nodes
-    resized = Plan.of(**tables, targets={"utilisation": "70 %", "tolerate": "zone"}).replace(**usual.change.change)
-    assert f"95% with {sure.change.design.nodes}" in resized.evaluate().chance
-    assert sure.chance == ""
+    assert sure._decision.advised_design.nodes > usual._decision.advised_design.nodes
+    resized = Plan.of(**tables, targets={"utilisation": "70 %", "tolerate": "zone"}).replace(**advised_change(usual))
+    assert f"95% with {sure._decision.advised_design.nodes}" in resized.evaluate()._chance_text
+    assert sure._chance_text == ""
 
 
 @pytest.mark.weekly
@@ -126,6 +127,6 @@ def test_a_region_keeps_a_node_for_each_of_its_replicas():
         placement={"replicas": {"us": 3, "eu": 2, "ap": 3}},
         targets={"utilisation": 0.7},
     )
-    assert plan.evaluate().advice
+    assert plan.evaluate()._advice_sentences
     smaller = replace(plan.design, nodes=10)
     assert [sum(zones) for zones in smaller.sizes] == [4, 3, 3]

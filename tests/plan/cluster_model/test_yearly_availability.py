@@ -39,8 +39,8 @@ def test_failovers_miss_five_nines():
     evaluation = postgresql().evaluate()
     assert not evaluation.holds
     assert 1 - judged(evaluation) == pytest.approx(24 * 26 / YEAR + REPLICA**3, rel=1e-4)
-    assert says(evaluation.finding, snapshot("cause of downtime is failovers ({}%), with 24 per year of 26 s"), "99.3")
-    assert any("risks.failovers_per_year" in note for note in evaluation.to_know)
+    assert says(evaluation._finding, snapshot("cause of downtime is failovers ({}%), with 24 per year of 26 s"), "99.3")
+    assert any("risks.failovers_per_year" in note for note in evaluation._note_texts)
     assert [name for name, _ in evaluation.explain("availability").steps] == [
         "node failures",
         "zone failures",
@@ -129,7 +129,7 @@ def test_an_overloaded_cluster_has_one_availability_in_every_command():
         targets={"availability": "99.9%"},
     )
     evaluation = plan.evaluate()
-    assert [check.target.metric.name for check in evaluation.missed] == ["utilisation"]
+    assert [check.target.metric.name for check in evaluation._decision.missed] == ["utilisation"]
     unavailability = 1 - judged(evaluation)
     assert unavailability == pytest.approx(3 * REPLICA**2 - 2 * REPLICA**3 + 24 * plan.design.takeover / YEAR, rel=1e-4)
     question = plan.replicas_and_zones()
@@ -145,7 +145,7 @@ def test_a_managed_product_is_shown_beside_its_sla_and_gains_nothing_beyond_it()
     aurora = {"system": "aurora", "cluster": {"nodes": 3, "zones": 3, "machine": "r6g.2xlarge"}}
     evaluation = Plan.of(**tables, **aurora).evaluate()
     assert 1 - evaluation.availability == pytest.approx(24 * 60 / YEAR, rel=0.01)
-    assert any("SLA promises 99.99%, which is below the target" in note for note in evaluation.to_know)
+    assert any("SLA promises 99.99%, which is below the target" in note for note in evaluation._note_texts)
     cassandra = {"system": "cassandra", "cluster": {"nodes": 3, "zones": 3, "machine": "i4i.large"}}
     comparison = Plan.of(**tables, **cassandra, alternatives={"Aurora": aurora}).compare()
     assert "availability (instead of" not in " ".join(str(comparison).split())

@@ -27,14 +27,14 @@ def test_a_disk_that_fills_only_in_a_rebuild_says_so(is_system):
         )
     else:
         plan = Plan.of(system="tidb", workload={"rate": 100, "data": "1.4 TB", "growth": "15%"}, cluster=cluster)
-    assert says(plan.replace(targets=ZONE).evaluate().finding, snapshot("once a lost node is rebuilt."))
-    assert "is rebuilt" not in plan.evaluate().finding
+    assert says(plan.replace(targets=ZONE).evaluate()._finding, snapshot("once a lost node is rebuilt."))
+    assert "is rebuilt" not in plan.evaluate()._finding
 
 
 def test_nodes_are_not_enough_for_an_index_because_its_shards_are_fixed():
     cluster = {"nodes": 6, "zones": 3, "capacity": 1_000}
     plan = Plan.of(system="elasticsearch", workload={"rate": 1_500}, cluster=cluster, targets=ZONE)
-    assert says(plan.evaluate().finding, snapshot("More nodes alone are not enough: the shard copies are fixed"))
+    assert says(plan.evaluate()._finding, snapshot("More nodes alone are not enough: the shard copies are fixed"))
 
 
 def test_inputs_are_ranked_by_their_resizes_if_nodes_are_never_enough():
@@ -84,7 +84,7 @@ def test_a_standby_is_named_where_replicas_are_meant_to_serve_reads(reads_from, 
         observed={"rate": 20_000, "nodes": 2, "machine": "db.m5.2xlarge", "cpu": "89%"},
         targets={"utilisation": "70%"},
     )
-    assert ("One node is a standby, which serves no reads." in plan.evaluate().finding) == is_named
+    assert ("One node is a standby, which serves no reads." in plan.evaluate()._finding) == is_named
 
 
 def test_the_shards_of_a_failed_node_fall_to_different_nodes():
@@ -168,7 +168,7 @@ def test_an_index_gets_the_next_size_although_a_few_more_nodes_would_be_worse():
     assert plan.evaluate().recommended.change == {"placement.replicas": 3, "cluster.nodes": 18}
     plan = plan.with_values({"targets.tolerate": "node"})
     assert plan.evaluate().recommended.change == {"cluster.machine": "r7g.4xlarge.search"}
-    assert "another machine family" not in plan.replace(machine="r6g.4xlarge.search").evaluate().finding
+    assert "another machine family" not in plan.replace(machine="r6g.4xlarge.search").evaluate()._finding
 
 
 def test_the_mean_load_counts_in_full_against_cpu_credits():
@@ -181,10 +181,10 @@ def test_the_mean_load_counts_in_full_against_cpu_credits():
     )
     evaluation = plan.evaluate()
     baseline = 0.2
-    uses = [state.utilisation.median for state in evaluation.states.values()]
+    uses = [state.utilisation.median for state in evaluation._decision.states.values()]
     assert uses == pytest.approx([0.55 / 1.6 / baseline] * 2)
     without_failure = plan.with_values({"targets.tolerate": None}).evaluate()
-    assert says(without_failure.finding, snapshot("limit at {} requests/s, below the required {}"), 102, 250)
+    assert says(without_failure._finding, snapshot("limit at {} requests/s, below the required {}"), 102, 250)
     assert says(str(evaluation), snapshot("✗ the cluster has a single zone"))
     assert "172% of credits" in str(evaluation)
 
@@ -293,7 +293,7 @@ def test_no_node_is_advised_that_no_machine_comes_near():
         workload={"rate": 100_000, "object_bytes": "100 MB"},
         cluster={"nodes": 3, "machine": "r6g.2xlarge"},
     )
-    assert says(plan.evaluate().advice, snapshot("No machine that was tried has enough network out. Split"))
+    assert says(plan.evaluate()._advice_sentences, snapshot("No machine that was tried has enough network out. Split"))
 
 
 def test_an_outage_of_the_only_zone_counts_once_in_a_cluster_that_needs_all_shards():
@@ -315,7 +315,7 @@ def test_a_kafka_finding_counts_the_messages_in_both_directions():
         targets={"utilisation": "60%"},
     )
     assert says(
-        plan.evaluate().finding, snapshot("limit at {} messages/s (in + out), below the required {}"), "90k", "400k"
+        plan.evaluate()._finding, snapshot("limit at {} messages/s (in + out), below the required {}"), "90k", "400k"
     )
 
 

@@ -173,7 +173,7 @@ def test_the_class_of_another_product_is_a_doubt():
 def test_a_comparison_has_the_risks_of_its_choice_before_its_notes():
     workload = {"rate": 10, "data": "550 GB"}  # above the fill that the vendor advises
     plan = Plan.of(system="cassandra", workload=workload, cluster={"nodes": 3, "zones": 3, "machine": "i4i.xlarge"})
-    (risk,) = plan.evaluate().words.risks
+    (risk,) = plan.evaluate()._decision.words.risks
     comparison = plan.compare(nodes=[3, 6])
     assert risk in plain(comparison).partition("Notes:")[0]
     assert comparison.to_dict()["notes"][0] == f'"nodes 3": {risk}'

@@ -50,7 +50,7 @@ cluster = { nodes = 6, zones = 3, machine = "i4i.2xlarge" }
 consistency = { reads = "ONE", writes = "ALL" }
 observed = { rate = 5_000, nodes = 6, machine = "i4i.2xlarge", cpu = "20%", write_p99 = "40.7 ms", consistency.writes = "ONE" }
 targets = { write_p99 = "100 ms" }
-"""  # noqa: E501
+"""
 
 
 def check(path, *arguments):
@@ -146,7 +146,7 @@ def test_a_guess_that_makes_an_order_overdue_is_not_confirmed():
     )
     cpu = next(default.value for default in plan.assumed if default.key == "cluster.cpu")
     slow = plan.replace(**{"cluster.cpu": {name: 3 * seconds for name, seconds in cpu.items()}}).evaluate()
-    assert (slow.missed, slow.holds) == ((), False)
+    assert (slow._decision.missed, slow.holds) == ((), False)
     assert (plan.evaluate().holds, plan.evaluate().confirmed) == (True, False)
 
 

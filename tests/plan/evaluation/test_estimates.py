@@ -21,7 +21,7 @@ def estimates(plan):
 
 
 def notes_with(plan, text):
-    return [note for note in plan.evaluate().to_know if text in note]
+    return [note for note in plan.evaluate()._note_texts if text in note]
 
 
 def primary(rate, **tables):
@@ -34,7 +34,7 @@ def primary(rate, **tables):
     [(0.22, {}), (0.25, {"cpu": "verdict"}), (2.0, {"cpu": "verdict"}), (2.2, {"cpu": "advice"})],
 )
 def test_the_cpu_cost_decides_within_a_factor_of_3_of_the_limit(utilisation, expected):
-    highest_rate = primary(1).evaluate().limit.factor
+    highest_rate = primary(1).evaluate()._decision.limit.factor
     assert estimates(primary(highest_rate * utilisation / 0.7)) == expected
 
 
@@ -50,7 +50,7 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
     evaluation = plan.evaluate()
     assert evaluation.title == snapshot("This plan: meets its targets (the advice is an estimate)")
     assert ends_with(
-        evaluation.paragraphs[0],
+        evaluation._paragraphs[0],
         snapshot(
             "With three times the default CPU time, the cheaper option is not enough. "
             "Measure the CPU time per request (observed.cpu)."
@@ -59,7 +59,7 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
     (note,) = notes_with(plan, "µs per read")
     assert re.search(r"µs per read.*into observed\.cpu", note)
     slow = plan.replace(cpu={name: 3 * seconds for name, seconds in plan.design.node.default_cpu(False).value.items()})
-    assert not slow.replace(nodes=evaluation.change.design.nodes).evaluate().holds
+    assert not slow.replace(nodes=evaluation._decision.advised_design.nodes).evaluate().holds
 
 
 @pytest.mark.slow

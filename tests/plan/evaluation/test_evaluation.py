@@ -4,9 +4,11 @@ import math
 import re
 from itertools import product
 
+import pandas as pd
 import pytest
 from inline_snapshot import snapshot
 from small_plans import even, orders
+from verdicts import advised_change, check_rows
 from wording import says
 
 from scalemodel.latency import from_percentiles, kth_of
@@ -81,7 +83,7 @@ def test_an_empty_cache_sends_every_read_to_the_nodes():
     missed = 1 - warm.hit_ratio
     more = (0.7 * 2 + 0.3 * 3) / (0.7 * missed * 2 + 0.3 * 3)
     assert cold.loaded.profile.total / warm.loaded.profile.total == pytest.approx(more, rel=0.01)
-    named = {number.name: number.value for number in plan.evaluate().numbers}
+    named = {number.name: number.value for number in plan.evaluate()._numbers}
     assert named["load while it is empty"] == pytest.approx(more, rel=0.01)
 
 
@@ -114,12 +116,12 @@ def test_without_targets_the_nodes_must_not_be_overloaded():
     assert evaluate(design, Workload(990, popularity=Uniform(10**9))).holds
     answer = evaluate(design, Workload(1010, popularity=Uniform(10**9)))
     assert not answer.holds
-    assert answer.promises[["promise", "asked"]].to_numpy().tolist() == [["utilisation", 1.0]]
+    assert [(row["promise"], row["asked"]) for row in answer.to_dict()["promises"]] == [("utilisation", 1.0)]
 
 
 def test_a_target_without_its_inputs_has_no_value_and_is_missed():
     answer = evaluate(Design(nodes=10, capacity=100), Workload(10), Targets(read_p99=0.01, cost=1.0))
-    assert {cell.got for cell in answer.cells if cell.promise != "utilisation"} == {None}
+    assert {row["value"] for row in check_rows(answer) if row["target"] != "utilisation"} == {None}
     assert not answer.holds
     assert "Cannot check" in answer.verdict
     alone = {
@@ -158,15 +160,15 @@ def test_a_verdict_names_what_breaks_first_why_and_what_helps():
     assert [part for part in said if part not in told] == []
     mild = orders(workload__rate=20_000, targets={"utilisation": "70 %"}, workload__growth=0.4).evaluate()
     assert mild.holds
-    at_peak = mild.situations.set_index("situation").busiest_utilisation["the peak"]
-    assert mild.limit.factor == pytest.approx(0.7 / at_peak)
+    at_peak = pd.DataFrame(mild._situations()).set_index("situation").busiest_utilisation["the peak"]
+    assert mild._decision.limit.factor == pytest.approx(0.7 / at_peak)
 
 
 @pytest.mark.parametrize("promise", ["read_p99", "write_p99", "utilisation", "availability"])
 def test_the_last_step_of_an_explanation_is_the_measured_value(promise):
     answer = orders(workload__rate=20_000, cache={"objects": 10**6}).evaluate()
     told = answer.explain(promise, "the peak")
-    state = next(state for situation, state in answer.states.items() if situation.name == "the peak")
+    state = next(state for situation, state in answer._decision.states.items() if situation.name == "the peak")
     got = {"utilisation": state.utilisation.median, "availability": state.availability}
     last = got[promise] if promise in got else getattr(state, f"{promise[:-4]}s").quantile(0.99)
     assert told.steps[-1][1] == pytest.approx(last)
@@ -184,7 +186,7 @@ def test_an_explanation_shows_a_small_loss_of_availability():
 @pytest.mark.slow
 def test_the_plot_has_a_bar_for_each_target_and_situation():
     answer = orders(targets={"read_p99": "20 ms", "utilisation": "70 %"}).evaluate()
-    assert len(answer.plot().patches) == len(answer.cells)
+    assert len(answer.plot().patches) == len(check_rows(answer))
     assert "✗" in str(answer)
     assert "linear-gradient" in answer._repr_html_()
 
@@ -195,8 +197,8 @@ def test_a_growing_plan_gets_the_nodes_for_one_year():
     answer = plan.evaluate()
     assert answer.holds
     grown = plan.with_values({"workload.rate": 96_000, "workload.growth": 0})
-    nodes = answer.change.change["cluster.nodes"]
-    assert "year" in answer.advice
+    nodes = advised_change(answer)["cluster.nodes"]
+    assert "year" in answer._advice_sentences
     assert grown.with_values({"cluster.nodes": nodes}).evaluate().holds
     assert not grown.with_values({"cluster.nodes": nodes - 3}).evaluate().holds
 
@@ -206,8 +208,8 @@ def test_a_one_off_event_does_not_grow_after_its_date():
     plan = even(workload__rate=20_000, workload__peak=1.0, workload__growth=0.5, targets={"utilisation": "70 %"})
     said = plan.evaluate()
     told = plan.with_values({"events": {"Next year": {"times": 1.0, "in": "1 years"}}}).evaluate()
-    assert told.advice == said.advice
-    assert told.outlook.runs_out() == said.outlook.runs_out() > 12
+    assert told._advice_sentences == said._advice_sentences
+    assert told._decision.outlook.runs_out() == said._decision.outlook.runs_out() > 12
 
 
 def test_a_cache_holds_a_smaller_share_of_the_data_after_growth():
@@ -216,7 +218,7 @@ def test_a_cache_holds_a_smaller_share_of_the_data_after_growth():
     plan = even(**work, cache={"objects": 10**6})
     then = plan.with_values({"workload.rate": 40_000, "workload.objects": 4 * 10**7, "workload.growth": 0.0})
     dated = plan.with_values({"events": {"in two years": {"in": "2 years"}}}).evaluate()
-    found = {each.name: state.utilisation.median for each, state in dated.states.items()}
+    found = {each.name: state.utilisation.median for each, state in dated._decision.states.items()}
     assert found["in two years"] == pytest.approx(model(then).under(40_000).utilisation.median, rel=1e-6)
     assert found["in two years"] > 4 * found["today"]
 
@@ -225,8 +227,8 @@ def test_the_advice_holds_when_it_is_followed():
     plan = orders(workload__rate=40_000, targets={"utilisation": "70 %", "tolerate": "zone"})
     answer = plan.evaluate()
     assert not answer.holds
-    assert plan.with_values(answer.change.change).evaluate().holds
-    (cached,) = answer.search.alternatives
+    assert plan.with_values(advised_change(answer)).evaluate().holds
+    (cached,) = answer._decision.search.alternatives
     assert cached.change == {"cache.objects": 10, "cache.policy": "lfu"}  # a fix removes no nodes
     assert plan.with_values(cached.change).evaluate().holds
 
@@ -237,7 +239,7 @@ def test_fast_fresh_reads_in_every_region_need_each_quorum_writes():
     cluster = {"cluster": {"nodes": 12, "zones": 3, "capacity": 15_000} | regions, "placement.replicas": 6}
     targets = {"read_p99": "50 ms", "stale_reads": "0.1 %", "stale_after": "10 ms"}
     plan = even(workload__rate=1000, targets=targets).with_values(cluster)
-    change = plan.evaluate().change.change
+    change = advised_change(plan.evaluate())
     assert change == {"consistency": {"reads": "LOCAL_QUORUM", "writes": "EACH_QUORUM"}}
     assert plan.with_values(change).evaluate().holds
 
@@ -246,7 +248,7 @@ def test_a_lost_quorum_is_reported_before_the_latency_that_it_causes():
     placement = {"placement__replicas": 2, "placement__replication_factor": 2}
     plan = even(**placement, workload__rate=1000, targets={"read_p99": "20 ms", "tolerate": "node"})
     said = "Fails with one node down at any load: 5.7% of the keys lose their quorum."
-    assert plan.evaluate().finding.startswith(said)
+    assert plan.evaluate()._finding.startswith(said)
 
 
 def test_advice_for_more_replicas_includes_the_nodes_that_they_need():
@@ -256,14 +258,14 @@ def test_advice_for_more_replicas_includes_the_nodes_that_they_need():
         placement={"replicas": 1},
         targets={"tolerate": "node"},
     )
-    assert single.evaluate().change.change == {"placement.replicas": 3, "cluster.nodes": 3}
+    assert advised_change(single.evaluate()) == {"placement.replicas": 3, "cluster.nodes": 3}
 
 
 def test_a_full_disk_takes_more_nodes():
     """A terabyte of a thousand bytes, three times, on disks of 100 GB of which 80% may be filled."""
     data = {"workload__objects": 10**9, "workload__object_bytes": 1000, "workload__rate": 1000}
     plan = even(**data, cluster__disk="100 GB", cluster__nodes=6, targets={"disk": "80 %"})
-    assert plan.evaluate().change.change == {"cluster.nodes": math.ceil(3e12 / 80e9 / 3) * 3}
+    assert advised_change(plan.evaluate()) == {"cluster.nodes": math.ceil(3e12 / 80e9 / 3) * 3}
 
 
 def test_a_target_that_cannot_be_checked_fails_evaluate_and_explore():
@@ -278,7 +280,7 @@ def test_notes_name_the_defaults_and_medians_that_are_used():
         cluster={"nodes": 3, "capacity": 1000},
         targets={"read_p99": "20 ms"},
     )
-    said = " ".join(silent.evaluate().to_know)
+    said = " ".join(silent.evaluate()._note_texts)
     assert "workload.rate = 200" in said
     assert "workload.alpha" in said
     assert "latency.read" in said
@@ -292,7 +294,7 @@ def test_a_percentage_in_python_needs_a_percent_sign():
 
 
 def test_probably_inverted_targets_get_a_warning():
-    lax = even(targets={"availability": 0.001, "stale_reads": 0.999}).evaluate().to_know
+    lax = even(targets={"availability": 0.001, "stale_reads": 0.999}).evaluate()._note_texts
     assert says(
         lax,
         snapshot("targets.availability is {}, which allows {} downtime. Did you mean {}?"),
@@ -306,7 +308,7 @@ def test_probably_inverted_targets_get_a_warning():
         "99.9%",
         "0.1%",
     )
-    strict = even(targets={"availability": 0.999, "stale_reads": 0.001}).evaluate().to_know
+    strict = even(targets={"availability": 0.999, "stale_reads": 0.001}).evaluate()._note_texts
     assert not any("meant?" in note for note in strict)
 
 
@@ -351,11 +353,11 @@ def test_a_cache_that_holds_everything_takes_any_load():
     keys = {"workload__objects": 10_000, "workload__read_fraction": 1.0, "cache__objects": 10_000}
     for more in ({}, {"cache__ttl": "1 h"}):
         answer = orders(**keys, **more, targets={"read_p99": "20 ms"}).evaluate()
-        assert answer.limit.factor == math.inf
+        assert answer._decision.limit.factor == math.inf
         assert answer.to_dict()["holds"]
     assert model(orders(**keys, clients={"attempts": 3})).recovery == 0
     slow = orders(**keys, targets={"write_p99": "1 ms"})  # that of a replica is 9 ms, and nobody writes
-    assert "at any load" in slow.evaluate().finding
+    assert "at any load" in slow.evaluate()._finding
 
 
 def test_a_cache_is_of_no_use_without_reads():
@@ -397,7 +399,7 @@ def test_the_failure_of_a_single_node_zone_or_region_cannot_be_tolerated(part, n
     assert not answer.holds
     why = f"the cluster has a single {part} and cannot tolerate its failure"
     assert why.removeprefix("t") in answer.verdict
-    assert answer.broken == [why]
+    assert answer._missed_lines == [why]
     assert simulate_scenarios(plan).kept == 0
     assert fewest_nodes(plan.design, plan.workload, plan.targets) is None
 
@@ -411,7 +413,7 @@ def test_data_grows_with_the_load():
     answer = plan.evaluate()
     forecast = answer.to_dict()["forecast"]
     assert (forecast["runs_out"], forecast["first_missed"]) == ("+5", "disk")
-    assert answer.change.change == {"cluster.nodes": 4}
+    assert advised_change(answer) == {"cluster.nodes": 4}
 
 
 def test_the_rate_limit_for_write_latency_is_stable_when_writes_are_rare():
@@ -429,7 +431,7 @@ def test_the_disk_target_applies_to_the_fullest_node():
     plan = even(**data, workload__rate=1000, cluster__nodes=4, targets={"disk": "40 %"})
     assert model(plan).disk_use == pytest.approx(0.5)
     assert not plan.evaluate().holds
-    assert plan.evaluate().change.change == {"cluster.nodes": 6}  # each with every second key
+    assert advised_change(plan.evaluate()) == {"cluster.nodes": 6}  # each with every second key
 
 
 @pytest.mark.slow
@@ -440,7 +442,7 @@ def test_redis_cannot_fail_over_with_half_of_its_primaries_down():
     halves = even(system="redis", cluster__zones=2, **told).evaluate()
     assert says(halves.verdict, snapshot("all keys lose their quorum"))
     assert says(halves.verdict, snapshot("a majority of the primaries, but {} of {} are down"), 5, 9)
-    assert halves.change.change["cluster.zones"] == 3
+    assert advised_change(halves)["cluster.zones"] == 3
     cache = {"system": "memcached", "cluster__zones": 2} | told
     assert even(**cache).evaluate().holds  # clients leave lost servers out, and ask others, which begin empty
     assert even(**cache, placement={"successors": False}).evaluate().holds is False  # clients that keep on asking them
@@ -478,9 +480,9 @@ def test_a_cost_has_its_currency_where_it_is_known(price, text):
     """It is that of the price list, and of a plan's own price nobody knows; programs find the same unit for both."""
     plan = Plan.of(workload={"rate": 1_000}, cluster={"nodes": 40, "machine": "i4i.xlarge"} | price)
     answer = plan.evaluate()
-    (cost,) = (each for each in answer.numbers if each.name == "cost")
+    (cost,) = (each for each in answer._numbers if each.name == "cost")
     assert cost.text == text
-    assert cost.text in answer.details()
+    assert cost.text in answer._details()
     assert {each["unit"] for each in answer.to_dict()["numbers"] if each["name"] == "cost"} == {"a year"}
 
 
@@ -534,7 +536,7 @@ def test_a_finding_does_not_repeat_the_failure_as_the_reason_why_nodes_do_not_he
         placement={"replicas": 5},
         targets={"availability": "99.999%", "tolerate": "zone"},
     )
-    finding = plan.evaluate().finding
+    finding = plan.evaluate()._finding
     assert finding.count("lose their quorum") == 1
     assert finding.endswith("Adding nodes does not help.")
 
@@ -549,6 +551,6 @@ def test_a_miss_during_a_failure_does_not_hide_one_with_all_nodes_up(rate, fails
         consistency={"reads": "ONE", "writes": "ONE"},
         targets={"utilisation": "70%", "tolerate": "zone"},
     )
-    finding = plan.evaluate().finding
+    finding = plan.evaluate()._finding
     assert "with one node down" in finding
     assert ("with all nodes up" in finding) == fails_when_healthy

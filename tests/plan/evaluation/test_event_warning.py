@@ -20,14 +20,14 @@ def test_the_suggested_line_makes_the_targets_apply():
     name = 'The "big" sale'
     before = Plan.of(**TABLES, events={name: 3.5}).evaluate()
     assert before.holds
-    events = tomllib.loads(before.warning.partition("change the event to ")[2].removesuffix("."))
+    events = tomllib.loads(before._uncovered_text.partition("change the event to ")[2].removesuffix("."))
     assert events == {name: {"times": 3.5, "tolerate": "zone"}}
     after = Plan.of(**TABLES, events=events).evaluate()
     assert not after.holds
-    assert not after.warning
+    assert not after._uncovered_text
 
 
 @pytest.mark.parametrize("growth", [{}, {"growth": 0.1}])
 def test_an_event_with_a_date_keeps_its_other_keys(growth):
     tables = TABLES | {"workload": TABLES["workload"] | growth, "events": {"Sale": {"times": 3.5, "in": "2 months"}}}
-    assert ends_with(Plan.of(**tables).evaluate().warning, snapshot('add tolerate = "zone" to the event.'))
+    assert ends_with(Plan.of(**tables).evaluate()._uncovered_text, snapshot('add tolerate = "zone" to the event.'))

@@ -50,9 +50,9 @@ def starters(tmp_path_factory):
 def test_a_primary_that_served_its_load_passes():
     evaluation = served_primary(cpu="45%").evaluate()
     assert evaluation.headroom == pytest.approx(0.7 / 0.45 - 1, rel=0.01)
-    assert says(evaluation.finding, snapshot("(limit: CPU of the busiest node at peak)"))
+    assert says(evaluation._finding, snapshot("(limit: CPU of the busiest node at peak)"))
     assert [row["default"] for row in evaluation.to_dict()["estimates"]] == ["volume", "page_cache"]
-    assert "cluster.iops" in evaluation.paragraphs[0]
+    assert "cluster.iops" in evaluation._paragraphs[0]
 
 
 def test_a_capped_disk_still_fails_on_a_smaller_volume():
@@ -161,7 +161,7 @@ def cache_without_size(**observed):
 def test_a_guessed_size_neither_fails_the_network_nor_fills_the_bill():
     evaluation = cache_without_size().evaluate()
     assert evaluation.headroom == pytest.approx(0.7 / 0.55 - 1, rel=0.01)
-    assert (evaluation.bill.unpriced, set(evaluation.bill.parts)) == (("traffic",), {"nodes"})
+    assert (evaluation._decision.bill.unpriced, set(evaluation._decision.bill.parts)) == (("traffic",), {"nodes"})
     assert says(
         one_line(evaluation),
         snapshot("Not checked: network (set workload.object_bytes). Assumed: uniform keys (set workload.alpha)."),
@@ -171,7 +171,9 @@ def test_a_guessed_size_neither_fails_the_network_nor_fills_the_bill():
 def test_an_observed_network_gives_the_bytes():
     plan = cache_without_size(network="18 MB/s")  # 60,000 operations/s of 200 B, and 100 B of headers
     stated = cache_without_size().replace(object_bytes=200)
-    assert plan.evaluate().bill.parts["traffic"] == pytest.approx(stated.evaluate().bill.parts["traffic"], rel=0.01)
+    assert plan.evaluate()._decision.bill.parts["traffic"] == pytest.approx(
+        stated.evaluate()._decision.bill.parts["traffic"], rel=0.01
+    )
 
 
 @pytest.mark.slow(after=1)
@@ -191,7 +193,7 @@ def test_a_size_that_sets_the_load_is_a_named_guess(tables):
     plan = Plan.of(**tables)
     assert plan.evaluate().holds
     assert not plan.replace(object_bytes="10 kB").evaluate().holds
-    assert "workload.object_bytes" in plan.evaluate().paragraphs[0]
+    assert "workload.object_bytes" in plan.evaluate()._paragraphs[0]
     assert "workload.object_bytes" not in plan.replace(object_bytes="1 kB").evaluate().verdict
 
 

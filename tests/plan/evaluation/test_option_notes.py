@@ -89,7 +89,7 @@ def test_a_cost_that_is_mostly_traffic_says_so():
         cluster={"nodes": 3, "zones": 3, "machine": "r5.large"},
         targets=TARGETS,
     )
-    traffic_cost = round(plan.evaluate().bill.parts["traffic"], -3)
+    traffic_cost = round(plan.evaluate()._decision.bill.parts["traffic"], -3)
     assert f"(3-year reserved; ${traffic_cost:,.0f} for network traffic)" in notes_of(plan)
 
 

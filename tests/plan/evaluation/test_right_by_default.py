@@ -17,7 +17,7 @@ RABBITMQ = {"system": "rabbitmq", "nodes": 3, "capacity": 100}
 
 
 def missed(plan):
-    return {check.target.metric.name for check in plan.evaluate().missed}
+    return {check.target.metric.name for check in plan.evaluate()._decision.missed}
 
 
 def advised(plan):
@@ -41,7 +41,7 @@ def in_two_regions(system="postgresql", **workload):
 
 def test_a_latency_target_applies_to_the_clients_of_another_region():
     verdict = in_two_regions(regions={"us-east-1": "20%", "eu-west-1": "80%"}).evaluate()
-    assert 0.070 < max(check.value for check in verdict.missed) < 0.080  # the round trip, and a read
+    assert 0.070 < max(check.value for check in verdict._decision.missed) < 0.080  # the round trip, and a read
     assert "workload.regions" not in verdict.verdict
 
 
@@ -53,7 +53,7 @@ def test_a_region_without_clients_and_a_local_quorum_pass():
 def test_a_failure_for_unstated_clients_names_their_key_before_any_advice():
     verdict = in_two_regions().evaluate()
     assert not verdict.holds
-    assert 'workload.regions = { us-east-1 = "100%", eu-west-1 = "0%" }' in verdict.finding
+    assert 'workload.regions = { us-east-1 = "100%", eu-west-1 = "0%" }' in verdict._finding
 
 
 # ---- default limits
@@ -71,7 +71,7 @@ def slow_calls(**tables):
 
 def test_calls_in_progress_count_against_the_default_limit_of_connections():
     plan = slow_calls()
-    assert [check.value for check in plan.evaluate().missed] == [pytest.approx(9_000 * 0.020 / 100)]
+    assert [check.value for check in plan.evaluate()._decision.missed] == [pytest.approx(9_000 * 0.020 / 100)]
     assert plan.replace(max_connections=200).evaluate().holds
     assert plan.replace(rate=4_000).evaluate().holds
     assert advised(plan)
@@ -107,7 +107,7 @@ def test_the_default_retention_must_fit_the_disks_of_the_machine():
         workload={"rate": 10_000, "object_bytes": "1 kB"},
         cluster={"nodes": 3, "zones": 3, "machine": "i3en.xlarge"},
     )
-    [check] = plan.evaluate().missed
+    [check] = plan.evaluate()._decision.missed
     assert check.value == pytest.approx(10_000 * 1_000 * 7 * 86_400 / 2.5e12, rel=0.1)
     assert plan.replace(retention="1 day").evaluate().holds
     assert plan.replace(observed={"rate": 10_000, "nodes": 3, "machine": "i3en.xlarge", "cpu": "20%"}).evaluate().holds
@@ -115,7 +115,7 @@ def test_the_default_retention_must_fit_the_disks_of_the_machine():
 
 def test_a_table_above_its_default_throughput_fails():
     plan = Plan.of(system="dynamodb", workload={"rate": 100_000, "read_fraction": 0, "object_bytes": "1 kB"})
-    assert [check.value for check in plan.evaluate().missed] == [pytest.approx(100_000 / 40_000)]
+    assert [check.value for check in plan.evaluate()._decision.missed] == [pytest.approx(100_000 / 40_000)]
     assert list(advised(plan)) == ["placement.max_write_units"]
     assert plan.replace(rate=32_000).evaluate().headroom == pytest.approx(0.25, abs=0.01)
 
@@ -233,7 +233,7 @@ def test_two_lost_brokers_are_the_worst_pair():
         cluster={"nodes": 8, "zones": 4, "capacity": 20_000},
         placement={"replicas": 4, "partitions": 20},
     )
-    model = plan.evaluate().planned.model
+    model = plan.evaluate()._decision.planned.model
     pairs = combinations(plan.design.topology.nodes, 2)
     worst = max(model.under(50_000, pair).utilisation.median for pair in pairs)
     assert model.under(50_000, ("node", "node")).utilisation.median == pytest.approx(worst, rel=0.01)
@@ -248,7 +248,7 @@ def test_a_pass_that_many_placements_of_the_hot_keys_reverse_is_not_confirmed():
         cluster={"nodes": 10, "capacity": 3_000},
         placement={"replicas": 1, "scheme": "jump"},
     )
-    median = plan.evaluate().planned.model.under(10_000).utilisation.median
+    median = plan.evaluate()._decision.planned.model.under(10_000).utilisation.median
     plan = plan.replace(utilisation=1.02 * median)
     assert plan.evaluate().to_dict()["keys_to_state"] == {"targets.confidence": "50%"}
     assert plan.replace(confidence="50%").evaluate()

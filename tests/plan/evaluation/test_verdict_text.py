@@ -14,9 +14,9 @@ def cluster(rate, **more):
 
 @pytest.mark.parametrize("excess", [0.04, 4e-3, 4e-4, 4e-7])
 def test_a_missed_value_is_printed_above_its_limit(excess):
-    at_limit = 100 * cluster(100).evaluate().limit.factor
+    at_limit = 100 * cluster(100).evaluate()._decision.limit.factor
     answer = cluster(at_limit * (1 + excess)).evaluate()
-    assert float(answer.words.value(answer.failure).removesuffix("%")) > 70
+    assert float(answer._decision.words.value(answer._decision.failure).removesuffix("%")) > 70
 
 
 def test_each_option_of_a_fix_starts_a_line():
@@ -25,19 +25,19 @@ def test_each_option_of_a_fix_starts_a_line():
     for option in answer.options:
         assert f"\n{'>' if option.recommended else ' '} {option.label}" in str(answer)
     assert len(answer.options) > 1
-    assert all(len(line) <= WIDTH or "://" in line for line in f"{answer}\n{answer.details()}".splitlines())
+    assert all(len(line) <= WIDTH or "://" in line for line in f"{answer}\n{answer._details()}".splitlines())
 
 
 def test_a_cost_that_is_mostly_not_for_nodes_is_itemised():
     workload, nodes = {"rate": 3000, "object_bytes": "100 kB"}, {"nodes": 3, "zones": 3, "capacity": 1000, "price": 100}
     answer = cluster(0, workload=workload, cluster=nodes).evaluate()
-    assert f"Of this, {100 * answer.change.design.nodes:,} is for nodes and " in answer.advice
-    assert "for network traffic" in answer.advice
+    assert f"Of this, {100 * answer._decision.advised_design.nodes:,} is for nodes and " in answer._advice_sentences
+    assert "for network traffic" in answer._advice_sentences
 
 
 def test_a_managed_table_has_partitions_and_replicas_instead_of_nodes():
     workload = {"rate": 500, "objects": 1e6, "object_bytes": "1 kB"}
-    rows = Plan.of(system="dynamodb", workload=workload, targets={"utilisation": 0.7}).evaluate().rows
+    rows = Plan.of(system="dynamodb", workload=workload, targets={"utilisation": 0.7}).evaluate()._table_rows
     assert "busiest partition" in text_of(rows)
     assert "1 replica down" in text_of(rows)
     assert "node" not in text_of(rows)

@@ -18,7 +18,7 @@ def test_data_is_one_copy():
     plan = Plan.of(system="elasticsearch", workload={"rate": 10, "data": "66 GiB"}, cluster=cluster)
     assert disk_use(plan) == pytest.approx(66 * 2 / 270, rel=0.01)
     assert plan.workload.data_bytes == pytest.approx(66 * GiB)
-    assert any("workload.object_bytes" in note for note in plan.evaluate().to_know)
+    assert any("workload.object_bytes" in note for note in plan.evaluate()._note_texts)
 
 
 @pytest.mark.parametrize("keys", [{}, {"objects": 10**8}, {"object_bytes": "4 kB"}, {"alpha": 0.9}])
@@ -75,7 +75,7 @@ def test_a_retention_keeps_the_compressed_ingest():
         cluster={"nodes": 3, "machine": "r5.xlarge", "disk": "2 TB", "compression": 2},
     )
     assert disk_use(plan) == pytest.approx(0.5)
-    assert plan.evaluate().limit.factor == pytest.approx(0.85 / 0.5)
+    assert plan.evaluate()._decision.limit.factor == pytest.approx(0.85 / 0.5)
 
 
 def test_an_uncertain_ingest_reaches_the_disks():
@@ -146,7 +146,7 @@ def test_a_retention_limits_the_load_of_a_system():
     plan = system_with(
         STORE | {"retention": "5 days"}, workload={"growth": 1.0, "as_of": "2027-01-01"}, targets={"disk": 0.8}
     )
-    assert plan.evaluate().limit.factor == pytest.approx(0.8 / 0.432)
+    assert plan.evaluate()._decision.limit.factor == pytest.approx(0.8 / 0.432)
     assert plan.ask("forecast").numbers["runs_out"] == "2027-11"
 
 

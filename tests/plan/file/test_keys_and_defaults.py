@@ -28,7 +28,7 @@ def test_every_system_makes_a_plan_with_a_source_for_each_value(system):
     plan = Plan.of(
         system=system, workload={"rate": 1000, "read_fraction": 0.9, "objects": 10**6, "alpha": 0.9}, cluster=cluster
     )
-    assert plan.evaluate().states
+    assert plan.evaluate()._decision.states
     assert all(each.source for each in plan.assumed)
 
 

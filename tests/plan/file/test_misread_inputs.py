@@ -94,7 +94,7 @@ def test_a_single_redis_node_holds_one_copy():
 
 def test_the_fix_for_a_single_node_keeps_its_single_copy():
     plan = Plan.of(system="cassandra", workload={"rate": 2500}, cluster={"nodes": 1, "capacity": 1000})
-    change = plan.evaluate().fix.change
+    change = plan.evaluate()._decision.fix.change
     assert change["placement.replicas"] == 1
     assert plan.with_values(change).evaluate().holds
 

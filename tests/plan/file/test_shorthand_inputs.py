@@ -41,7 +41,7 @@ def test_a_saturated_cpu_is_accepted_with_a_warning():
     plan = Plan.of(**tables, observed={"rate": 4_000, "nodes": 1, "vcpu": 4, "cpu": "100%"})
     evaluation = plan.evaluate()
     assert evaluation.model.under(2_000).utilisation.median == pytest.approx(0.5, rel=0.01)
-    assert any("observed CPU is 100%" in note for note in evaluation.to_know)
+    assert any("observed CPU is 100%" in note for note in evaluation._note_texts)
     with pytest.raises(ValueError, match="at most 100%"):
         Plan.of(**tables, observed={"rate": 4_000, "nodes": 1, "vcpu": 4, "cpu": "101%"})
 
@@ -109,7 +109,7 @@ def test_a_compression_below_one_is_the_share_that_remains(size):
     cluster = CLUSTER | {"disk": "2 TB", "compression": 0.25}
     evaluation = Plan.of(workload={"rate": 100} | size, cluster=cluster).evaluate()
     assert evaluation.model.fullest_disk == pytest.approx(0.5)
-    assert any("read as a ratio of 4" in note for note in evaluation.to_know)
+    assert any("read as a ratio of 4" in note for note in evaluation._note_texts)
 
 
 def test_an_unknown_machine_gets_no_list_of_unrelated_ones():
@@ -120,5 +120,5 @@ def test_an_unknown_machine_gets_no_list_of_unrelated_ones():
 def test_default_traffic_prices_are_in_dollars_without_a_node_price():
     cluster = {"nodes": 2, "zones": 2, "vcpu": 2}
     plan = Plan.of(system="Memorystore for Redis", workload=WORKLOAD | {"object_bytes": 1000}, cluster=cluster)
-    assert plan.evaluate().words.currency == "USD"
-    assert plan.replace(traffic_prices={"zone": "0.03 / GB"}).evaluate().words.currency == ""
+    assert plan.evaluate()._decision.words.currency == "USD"
+    assert plan.replace(traffic_prices={"zone": "0.03 / GB"}).evaluate()._decision.words.currency == ""

@@ -28,7 +28,7 @@ def starter(tmp_path, system, without=""):
 @pytest.mark.parametrize("system", [*STORES, *PRODUCTS])
 def test_the_starter_of_each_store_passes_without_a_warning(tmp_path, system):
     evaluation = starter(tmp_path, system).evaluate()
-    assert not evaluation.missed
+    assert not evaluation._decision.missed
     assert evaluation.model.design.node.calibration.corrections
     assert not evaluation._caveats.observation_doubts
     assert not evaluation._decision.verdict_estimates
@@ -54,7 +54,7 @@ def test_the_peak_of_a_starter_is_its_observation(tmp_path, system):
 def test_any_measurement_can_be_deleted(tmp_path, system, measurement):
     plan = starter(tmp_path, system, without=measurement)
     assert plan.design.node.calibration.of(measurement) is None
-    assert all(check.met is not None for check in plan.evaluate().missed)
+    assert all(check.met is not None for check in plan.evaluate()._decision.missed)
 
 
 @pytest.mark.slow

@@ -2,6 +2,7 @@
 
 import pytest
 from paths import ROOT
+from verdicts import advised_change
 
 from scalemodel.plan import Plan, SystemPlan, read_plan
 from scalemodel.plan.file.descriptions.system_defaults import store_tables
@@ -98,7 +99,7 @@ def test_invalid_system_tables_are_rejected(tables, said):
 
 def test_more_nodes_do_not_help_a_component_in_a_single_zone():
     plan = Plan.of(requests=GET, services={"web": WEB | {"zones": 1}}, targets={"tolerate": "zone"})
-    assert plan.evaluate().change == {"services.web.zones": 3}
+    assert advised_change(plan.evaluate()) == {"services.web.zones": 3}
 
 
 def test_a_latency_without_a_unit_is_rejected(tmp_path):

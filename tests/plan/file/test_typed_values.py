@@ -320,4 +320,4 @@ def test_a_point_that_may_separate_thousands_gets_a_note(tmp_path):
     path = tmp_path / "plan.toml"
     path.write_text("[workload]\nrate = 40.000\npeak = 2.200\n[cluster]\nnodes = 3\ncapacity = 900\n", encoding="utf-8")
     said = "`rate = 40.000` is 40, because a dot is a decimal point in TOML. For thousands, write 40_000."
-    assert [note for note in read_plan(path).evaluate().to_know if "thousands" in note] == [said]
+    assert [note for note in read_plan(path).evaluate()._note_texts if "thousands" in note] == [said]

@@ -84,7 +84,7 @@ def test_a_comparison_says_that_its_sizes_are_for_a_bound(changes, sized, is_nam
 def test_a_failure_that_no_faster_node_cures_does_not_blame_the_bound():
     verdict = bounded(**{"targets.read_p99": "50 ms"}).evaluate()
     assert not verdict.holds
-    assert "may not be needed" not in verdict.advice
+    assert "may not be needed" not in verdict._advice_sentences
 
 
 def test_one_cpu_reading_replaces_the_bound(quiet_day, opened):

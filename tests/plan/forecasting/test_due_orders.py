@@ -49,7 +49,7 @@ def test_three_steps_that_are_due_are_one_order():
     assert ordered_now(forecast.decision) == ordered_now(str(plan.evaluate())) == {"": 3}
     assert "the first by 2027-03-02" in forecast.decision
     assert forecast.order_nodes == 3
-    assert _date_figures(plan.evaluate().outlook)["First order"] == "3 nodes now"
+    assert _date_figures(plan.evaluate()._decision.outlook)["First order"] == "3 nodes now"
     assert [line.split()[3] for line in str(forecast).splitlines() if "  now  " in line] == ["13"]
     assert forecast.full_text().count("  now  ") == 3
 

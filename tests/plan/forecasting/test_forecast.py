@@ -139,7 +139,7 @@ def test_the_forecast_proposes_a_fix_once_more_nodes_do_not_help():
     workload = DOUBLING | {"rate": 2000, "objects": 1e6, "hottest": 0.2}
     answer = simple(workload, nodes=20).forecast(months=24)
     (step,) = answer.to_dict()["steps"]
-    assert answer.evaluation.outlook.blocked <= 12  # the hottest key alone has 1,600 requests/s after a year
+    assert answer.evaluation._decision.outlook.blocked <= 12  # the hottest key alone has 1,600 requests/s after a year
     assert step["month"] == answer.numbers["runs_out"]
     assert "cache" in step["label"]
     assert "stale" in step["tradeoffs"][0]
@@ -152,7 +152,7 @@ def test_the_forecast_proposes_a_fix_once_more_nodes_do_not_help():
 def test_an_overdue_order_misses_the_lead_time_target(lead_time, passes):
     evaluation = simple(DOUBLING, targets={"lead_time": lead_time}).evaluate()
     assert evaluation.holds == passes
-    assert ["lead time" in line for line in evaluation.broken] == ([] if passes else [True])
+    assert ["lead time" in line for line in evaluation._missed_lines] == ([] if passes else [True])
 
 
 @pytest.mark.weekly

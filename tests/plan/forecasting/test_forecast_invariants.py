@@ -38,7 +38,7 @@ def generated_plan(system, seed):
         objects = round(workload["objects"] / disk_shares[0] / generator.uniform(1.05, 1.5))
         workload["objects"] = objects  # in a new plan, because a changed one keeps the shards of its index
         plan = Plan.of(system=system, workload=workload, cluster=plan.value("cluster"), targets=TARGETS)
-    rate = round(workload["rate"] * plan.evaluate().limit.factor / generator.uniform(1.05, 1.5))
+    rate = round(workload["rate"] * plan.evaluate()._decision.limit.factor / generator.uniform(1.05, 1.5))
     return plan.replace(rate=rate, growth=generator.choice([0.3, 0.6, 1.0]))
 
 
@@ -67,20 +67,20 @@ def as_only_store(plan):
 
 
 def check_run_out(plan):
-    month = plan.evaluate().outlook.runs_out()
-    assert grown(plan, month).evaluate().missed
-    assert month == 0 or not grown(plan, month - 1).evaluate().missed
+    month = plan.evaluate()._decision.outlook.runs_out()
+    assert grown(plan, month).evaluate()._decision.missed
+    assert month == 0 or not grown(plan, month - 1).evaluate()._decision.missed
 
 
 def check_steps(plan):
     evaluation = plan.evaluate()
     steps = evaluation.to_dict()["forecast"]["steps"]
     months = [int(step["month"]) for step in steps]
-    assert months[:1] == [month for month in [evaluation.outlook.runs_out()] if month < 12]
+    assert months[:1] == [month for month in [evaluation._decision.outlook.runs_out()] if month < 12]
     for step, month, next_month in zip(steps, months, [*months[1:], 12], strict=False):
         changed_plan = plan.replace(**step["change"])
         assert grown(changed_plan, month).evaluate().cost == pytest.approx(step["cost"], rel=1e-6)
-        assert not grown(changed_plan, next_month - 1).evaluate().missed
+        assert not grown(changed_plan, next_month - 1).evaluate()._decision.missed
     for key in ("cluster.machine", "cluster.disk", "cluster.iops"):
         values = {step["change"][key] for step in steps if key in step["change"]}
         assert values <= {evaluation.recommended.change.get(key)}
@@ -104,4 +104,4 @@ def test_with_its_steps_a_plan_passes_in_every_month(system):
 @pytest.mark.parametrize("system", list(STORES)[1:7])
 def test_a_store_runs_out_in_the_same_month_inside_a_system(system):
     plan = generated_plan(system, 2)
-    assert as_only_store(plan).evaluate().outlook.runs_out() == plan.evaluate().outlook.runs_out()
+    assert as_only_store(plan).evaluate()._decision.outlook.runs_out() == plan.evaluate()._decision.outlook.runs_out()

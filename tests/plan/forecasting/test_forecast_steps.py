@@ -45,7 +45,7 @@ def test_a_busy_primary_gets_the_next_machine_of_its_family():
     assert plan.evaluate().cost < answer.numbers["cost"] < step["cost"]
     assert answer.to_frame()["nodes"].tolist() == [3] * 12
     assert str(answer).startswith("Change to r6i.8xlarge by 2027-05-01")
-    assert plan.evaluate().advice.startswith("Change to r6i.8xlarge by 2027-05-01")
+    assert plan.evaluate()._advice_sentences.startswith("Change to r6i.8xlarge by 2027-05-01")
 
 
 @pytest.mark.weekly
@@ -119,7 +119,7 @@ def test_a_budget_runs_out_like_any_other_target():
     months = 12 * math.log(80_000 / plan.evaluate().cost) / math.log(1.3)
     answer = plan.forecast(months=24)
     assert (answer.numbers["runs_out"], answer.numbers["first_missed"]) == (f"+{round(months)}", "cost")
-    assert answer.numbers["limit"] == pytest.approx(16_000 * plan.evaluate().limit.factor)
+    assert answer.numbers["limit"] == pytest.approx(16_000 * plan.evaluate()._decision.limit.factor)
     assert says(plan.evaluate().verdict.lower(), snapshot("the budget runs out in {} months"), 13)
 
 
@@ -183,7 +183,7 @@ def test_a_full_log_limits_the_headroom_and_the_forecast():
         cluster={"nodes": 6, "zones": 3, "machine": "i3en.2xlarge"},
         targets=TARGETS,
     )
-    assert plan.evaluate().limit.factor == pytest.approx(80 / 70, rel=0.01)
+    assert plan.evaluate()._decision.limit.factor == pytest.approx(80 / 70, rel=0.01)
     numbers = plan.replace(growth="30%").forecast().numbers
     assert (numbers["runs_out"], numbers["first_missed"]) == ("+6", "disk")  # 12 ln(8 / 7) / ln(1.3) is 6.1
     assert numbers["limit"] == pytest.approx(600_000 * 80 / 70, rel=0.01)
@@ -255,7 +255,7 @@ def test_a_history_above_the_limit_is_reported_and_its_spike_is_the_reason():
     evaluation = plan.evaluate()
     assert answer.past_peaks[-1] > answer.numbers["limit"]
     assert answer.numbers["exceeded_in"] == "2026-11"
-    assert all("already exceeded in November 2026" in text for text in (answer.reasons[0], evaluation.finding))
+    assert all("already exceeded in November 2026" in text for text in (answer.reasons[0], evaluation._finding))
     assert summary(evaluation, "").steps["reason"][-1] == snapshot("yearly spike in November")
     assert plan.replace(nodes=18).forecast().numbers["exceeded_in"] is None
 

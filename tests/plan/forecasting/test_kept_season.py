@@ -192,7 +192,9 @@ def test_a_search_gives_each_event_of_a_later_month_its_own_load():
 def test_a_search_bills_the_mean_of_its_last_month_and_not_the_busiest():
     plan = Plan.of(system="dynamodb", workload={"history": history(growth=0) / 10, "object_bytes": "1 kB"})
     evaluation = plan.replace(growth=0).evaluate()
-    assert evaluation.outlook.at_horizon(evaluation.planned).cost == pytest.approx(evaluation.cost, rel=0.05)
+    assert evaluation._decision.outlook.at_horizon(evaluation._decision.planned).cost == pytest.approx(
+        evaluation.cost, rel=0.05
+    )
 
 
 # ---- without a season

@@ -57,5 +57,5 @@ def test_the_median_never_has_more_nodes_than_the_orders():
 
 
 def test_a_forecast_that_only_adds_nodes_has_one_route():
-    table = growing("redis", "r6i.xlarge", 6, "35%").evaluate().outlook.table
+    table = growing("redis", "r6i.xlarge", 6, "35%").evaluate()._decision.outlook.table
     assert table.median_ordered is table.postponed

@@ -69,7 +69,7 @@ def test_orders_for_the_held_out_series_fall_short_as_the_manual_says(capsys):
     assert max(worst_percent[str(weeks)] for weeks in BACKTEST["HISTORY_WEEKS"]) <= 100 * MAX_SHORTAGES
     assert min(int(near) for label, near, _ in rows if label.isdigit()) >= 100 * MIN_SHORTAGES
     assert abs(int(re.search(r"^\| 12 \| 148 .* ([-+]\d+)% \|$", output, re.MULTILINE)[1])) <= 20
-    assert f"fell short in {worst_percent['99%']}% of" in cluster(steady(60, 0.5), confidence="99%").evaluate().finding
+    assert f"fell short in {worst_percent['99%']}% of" in cluster(steady(60, 0.5), confidence="99%").evaluate()._finding
 
 
 @pytest.mark.weekly
@@ -125,7 +125,7 @@ def test_a_short_answer_has_both_rates_exactly_if_they_differ_clearly(seed):
 def test_the_verdict_gives_both_rates_of_the_data():
     sizes = (2e8 * steady(20, 0.5)).rename("bytes")
     plan = cluster(steady(60, 0.0)).replace(**{"data_history": sizes, "cluster.disk": "1 TB"})
-    assert re.search(r"less data growth than the history shows: \+(49|50|51)%", plan.evaluate().finding)
+    assert re.search(r"less data growth than the history shows: \+(49|50|51)%", plan.evaluate()._finding)
 
 
 @pytest.mark.parametrize("weeks", [12, 20])
@@ -133,7 +133,7 @@ def test_the_early_date_has_its_own_chance(weeks):
     plan = cluster(steady(weeks, 0.5))
     chance = next(chance for chance in plan.forecast().to_frame()["probability"] if chance >= 0.05)
     assert chance > 0.06
-    assert f"({chance:.0%} chance by" in plan.evaluate().finding
+    assert f"({chance:.0%} chance by" in plan.evaluate()._finding
 
 
 @pytest.mark.weekly

@@ -24,7 +24,7 @@ def outlook_of(lead_time):
         consistency={"reads": 1, "writes": 1},
         targets={"utilisation": "70%", "lead_time": lead_time},
     ).evaluate()
-    return evaluation, evaluation.outlook
+    return evaluation, evaluation._decision.outlook
 
 
 @pytest.mark.slow(after=2)

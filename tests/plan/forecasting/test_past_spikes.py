@@ -72,7 +72,7 @@ def test_the_report_names_the_spike(path, monkeypatch):
 def test_the_factor_is_what_deleting_the_day_saves(times):
     plans = [simple({"history": history}, 20) for history in (load(times), load(times).drop(DAY))]
     nodes, calm_nodes = (plan.forecast().to_frame()["nodes"] for plan in plans)
-    assert plans[0].evaluate().outlook.spike_factor() == pytest.approx((nodes / calm_nodes).max(), rel=0.05)
+    assert plans[0].evaluate()._decision.outlook.spike_factor() == pytest.approx((nodes / calm_nodes).max(), rel=0.05)
 
 
 @pytest.mark.weekly
@@ -132,6 +132,6 @@ def test_a_spike_for_which_no_order_is_enough_is_named():
     )
     evaluation = plan.evaluate()
     assert not evaluation.holds
-    assert not evaluation.outlook.steps
+    assert not evaluation._decision.outlook.steps
     for answer in (evaluation, plan.forecast()):
         assert says(plain(answer), snapshot("the high days around {}"), DAY)

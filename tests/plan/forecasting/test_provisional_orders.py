@@ -111,14 +111,14 @@ def test_a_search_prices_the_traffic_of_the_median_load():
         targets={"utilisation": "70%"},
     )
     best = plan.optimize(replicas=[3])
-    outlook = plan.with_values(best.change).evaluate().outlook
+    outlook = plan.with_values(best.change).evaluate()._decision.outlook
     assert best.cost == pytest.approx(outlook.yearly_cost(outlook.schedule.today, 11), rel=0.01)
 
 
 def test_a_run_out_date_says_if_it_assumes_constant_data():
     plan = cluster(nodes=30)
-    assert "not to grow" not in plan.evaluate().finding
-    assert says(plan.replace(data="1 TB").evaluate().finding, snapshot("Data is assumed not to grow."))
+    assert "not to grow" not in plan.evaluate()._finding
+    assert says(plan.replace(data="1 TB").evaluate()._finding, snapshot("Data is assumed not to grow."))
 
 
 @pytest.mark.slow

@@ -33,10 +33,10 @@ def test_the_verdict_and_the_forecast_name_the_short_history_and_what_to_state()
     assert not evaluation.holds
     assert evaluation.months >= 9
     assert "short history" in str(evaluation).splitlines()[-1]
-    assert evaluation.finding.startswith(f"All targets are met today, but an order is overdue {CAUSE}")
+    assert evaluation._finding.startswith(f"All targets are met today, but an order is overdue {CAUSE}")
     forecast = plan.forecast()
     assert CAUSE in forecast.decision
-    for text in (evaluation.finding, forecast.reasons[0]):
+    for text in (evaluation._finding, forecast.reasons[0]):
         assert says(text, snapshot("state workload.growth instead if you know it."))
 
 
@@ -52,7 +52,7 @@ def test_both_remedies_pass():
     ids=["the median is late too", "a long history"],
 )
 def test_another_cause_is_not_called_a_short_history(weeks, headroom, lead_time):
-    finding = cluster(growing(weeks, 10_000), headroom, lead_time).evaluate().finding
+    finding = cluster(growing(weeks, 10_000), headroom, lead_time).evaluate()._finding
     assert starts_with(finding, snapshot("All targets are met today, but an order is overdue ("))
     assert "workload.growth" not in finding
 
@@ -62,7 +62,7 @@ def test_a_spike_is_not_called_a_short_history():
     history = growing(16, 10_000)
     history.iloc[1000:1004] *= 2  # a briefer spike would be left out
     assert starts_with(
-        cluster(history, headroom=1.0).evaluate().finding,
+        cluster(history, headroom=1.0).evaluate()._finding,
         snapshot("All targets are met today, but an order is overdue ("),
     )
 
@@ -74,7 +74,7 @@ def test_full_disks_depend_on_the_history_of_the_data(weeks):
     sizes = growing(weeks, 3.25e12).rename("bytes")
     plan = cluster(growing(16, 10_000), headroom=3.0)
     plan = plan.replace(**{"data_history": sizes, "cluster.disk": "1 TB", "targets.disk": "60%"})
-    finding = plan.evaluate().finding
+    finding = plan.evaluate()._finding
     cause = "with only 20 weeks of history " if weeks == 20 else ""
     assert finding.startswith(f"All targets are met today, but an order is overdue {cause}(")
     assert ("longer workload.data_history" in finding) == bool(cause)
@@ -87,4 +87,4 @@ def test_a_whole_system_names_the_short_history():
         services={"web": {"nodes": 6, "capacity": 2790, "latency": "5 ms"}},
         targets={"utilisation": "70%", "lead_time": "2 months"},
     )
-    assert CAUSE in plan.evaluate().finding
+    assert CAUSE in plan.evaluate()._finding

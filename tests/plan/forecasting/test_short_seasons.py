@@ -121,8 +121,8 @@ def test_a_dated_event_has_the_season_of_its_month(build, change):
     events = {"Sale": {"times": 3, "in": "7 months"}, "Any day": 1.5}
     plan = build(summer_history(), 9, 10_000, events=events).replace(**change)
     evaluation = plan.evaluate()
-    demand = evaluation.planned.demand
-    outlook = evaluation.outlook
+    demand = evaluation._decision.planned.demand
+    outlook = evaluation._decision.outlook
     today = outlook.model.rate
     assert demand.events["Sale"] * today == pytest.approx(3 * 13_500, rel=0.06)
     assert demand.events["Any day"] == 1.5

@@ -44,8 +44,8 @@ def test_the_advised_edit_passes(tmp_path, name):
         if any(evaluation._code_edits):
             assert passes(with_advice(sample, evaluation.verdict).plan(file)), evaluation.verdict
             edit_count += 1
-        elif evaluation.fix is not None:  # a change of the plan alone must not contradict the code
-            assert passes(Sample(sample.code, edited(sample.tables, evaluation.fix.change)).plan(file))
+        elif evaluation._decision.fix is not None:  # a change of the plan alone must not contradict the code
+            assert passes(Sample(sample.code, edited(sample.tables, evaluation._decision.fix.change)).plan(file))
         if edit_count == 3:
             break
     assert edit_count == 3

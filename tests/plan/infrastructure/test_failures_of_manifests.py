@@ -209,13 +209,13 @@ def test_the_advised_edit_of_the_manifest_passes(file, code, tolerate, zones):
     tables = {"workload": {"rate": 1000}, "cluster": {"zones": zones} if zones else {}}
     sample = Sample(code, tables | {"targets": {"tolerate": tolerate}})
     evaluation = sample.plan(file).evaluate()
-    assert evaluation.fix is not None, evaluation.verdict
+    assert evaluation._decision.fix is not None, evaluation.verdict
     if any(evaluation._code_edits):
         edited = with_advice(sample, evaluation.verdict)
         assert "placement" not in edited.tables
         assert edited.plan(file).evaluate().holds
     else:
-        assert sample.plan(file).with_values(evaluation.fix.change).evaluate().holds
+        assert sample.plan(file).with_values(evaluation._decision.fix.change).evaluate().holds
 
 
 @pytest.mark.slow
@@ -286,7 +286,7 @@ def test_an_index_that_only_lacks_its_zones_is_told_so_and_keeps_its_copies(file
 def test_the_zones_are_not_blamed_for_a_single_copy(file):
     evaluation = unaware_index(file, replicas=1).evaluate()
     assert not evaluation.holds
-    assert "does not know its zones" not in evaluation.finding
+    assert "does not know its zones" not in evaluation._finding
 
 
 @pytest.mark.slow

@@ -91,7 +91,7 @@ def test_each_component_of_a_system_is_read_with_its_autoscaler(file):
     assert (queue.nodes, queue.partitions, queue.replicas, queue.min_in_sync) == (6, 24, 3, 2)
     assert (queue.retention, queue.disk, queue.vcpu) == (3 * days, 1000 * GiB, 4)
     assert plan.evaluate().holds
-    assert "spec.minReplicas of HorizontalPodAutoscaler/web-cpu" in plan.evaluate().details()
+    assert "spec.minReplicas of HorizontalPodAutoscaler/web-cpu" in plan.evaluate()._details()
 
 
 def test_an_autoscaled_service_holds_up_to_its_maximum(file):
@@ -239,5 +239,5 @@ def test_an_autoscaled_service_needs_a_second_pod_to_tolerate_a_failure(file):
     manifests = shop()
     manifests[2]["spec"]["minReplicas"] = 1
     evaluation = web_plan(write(file, manifests), 100, targets={"tolerate": "zone"}).evaluate()
-    assert evaluation.fix.change == {"services.web.nodes": 2}
+    assert evaluation._decision.fix.change == {"services.web.nodes": 2}
     assert "`spec.minReplicas = 2`" in evaluation.verdict

@@ -80,8 +80,8 @@ def test_nine_brokers_hold_three_replicas(file):
     write(file, terraform_plan(msk(9, machine="kafka.m7g.xlarge")))
     load = {"rate": 40_000, "object_bytes": 1000, "retention": "20 h", "groups": 1}
     evaluation = cluster_plan(file, tables={"workload": load}).evaluate()
-    assert evaluation.failure.target.metric.name == "disk"
-    assert evaluation.failure.value == pytest.approx(40e6 * 20 * 3600 * 3 / (9000 * GiB))
+    assert evaluation._decision.failure.target.metric.name == "disk"
+    assert evaluation._decision.failure.value == pytest.approx(40e6 * 20 * 3600 * 3 / (9000 * GiB))
 
 
 def test_brokers_that_no_number_of_zones_divides_are_refused(file):

@@ -12,6 +12,7 @@ from code_files import (
     values_of,
     write,
 )
+from verdicts import check_rows
 
 from scalemodel.plan import Plan
 from scalemodel.units import GiB, MiB
@@ -87,7 +88,7 @@ def test_a_plan_from_code_gives_the_same_results_as_one_with_typed_values(file):
         system="rds", workload=workload, cluster=cluster | {"disk_bandwidth": "500 MiB/s"}, targets={"utilisation": 0.7}
     )
     plan = cluster_plan(file, tables={"workload": workload})
-    assert plan.evaluate().cells == typed.evaluate().cells
+    assert check_rows(plan.evaluate()) == check_rows(typed.evaluate())
     assert plan.evaluate().cost == typed.evaluate().cost
 
 
@@ -188,7 +189,7 @@ def test_opensearch_is_read_from_a_state_without_its_masters_and_data_sources(fi
 def test_a_fix_names_the_attribute_and_that_edit_meets_the_targets(file):
     write(file, terraform_plan(cache_group(num_node_groups=4, replicas_per_node_group=2)))
     evaluation = cluster_plan(file, rate=900_000, zones=3).evaluate()
-    shards = evaluation.fix.change["cluster.nodes"] // 3
+    shards = evaluation._decision.fix.change["cluster.nodes"] // 3
     assert f"set `num_node_groups = {shards}`." in evaluation.verdict
     write(file, terraform_plan(cache_group(num_node_groups=shards, replicas_per_node_group=2)))
     assert cluster_plan(file, rate=900_000, zones=3).evaluate().holds

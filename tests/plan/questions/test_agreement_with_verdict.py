@@ -27,15 +27,15 @@ def test_a_cold_cache_overloads_the_nodes_until_the_first_fetch_returns():
     assert question.numbers["longest_wait"] == pytest.approx(0.18, rel=0.03)
     assert question.numbers["survives"]
     assert starts_with(question.decision, snapshot("The nodes recover from a cold cache"))
-    assert evaluation.uncovered == []
+    assert evaluation._decision.uncovered == []
     refreshes = question.expiry["refreshed_by_requests"].iloc[0]
     assert refreshes == pytest.approx(0.99 * 50_000 * 0.02, rel=0.03)
-    assert any(f"{refreshes:,.0f} requests refresh it" in warning for warning in evaluation.words.risks)
+    assert any(f"{refreshes:,.0f} requests refresh it" in warning for warning in evaluation._decision.words.risks)
 
 
 def test_with_a_shorter_timeout_both_say_that_requests_fail():
     plan = cached(clients={"timeout": "100 ms"})
-    assert [situation.cold for situation in plan.evaluate().uncovered] == [True]
+    assert [situation.cold for situation in plan.evaluate()._decision.uncovered] == [True]
     assert not plan.cold_cache().survives
     assert starts_with(plan.cold_cache().decision, snapshot("Restart the cache in batches of well under"))
 
@@ -92,9 +92,9 @@ def test_a_recovery_beyond_the_simulation_is_a_lower_bound():
         clients={"attempts": 3, "timeout": "1 s"},
         targets={"recovery": "1 min"},
     )
-    assert says(plan.evaluate().finding, snapshot("takes more than {} min"), 10)
+    assert says(plan.evaluate()._finding, snapshot("takes more than {} min"), 10)
     question = plan.recovery()
-    assert "never" not in f"{plan.evaluate().finding} {question.decision} {question.table}"
+    assert "never" not in f"{plan.evaluate()._finding} {question.decision} {question.table}"
 
 
 def test_a_long_queue_is_not_blamed_on_retries():

@@ -65,7 +65,9 @@ def test_each_row_is_true_of_the_plan_with_its_settings(seed, feature):
 def test_the_rows_of_a_cold_cache_are_those_of_the_advised_plan():
     plan = seeded_plan(3, {})
     advised = plan.with_values(plan.cache_size().change)
-    states = {situation.cold: state for situation, state in advised.evaluate().states.items() if not situation.lost}
+    states = {
+        situation.cold: state for situation, state in advised.evaluate()._decision.states.items() if not situation.lost
+    }
     (row,) = plan.cold_cache().to_frame().to_dict("records")
     assert row == advised.cold_cache().to_frame().to_dict("records")[0]
     assert row["busiest_node_if_full_percent"] == pytest.approx(100 * states[False].utilisation.median)

@@ -126,7 +126,7 @@ def test_each_size_costs_its_share_of_the_cache_price_and_the_nodes_for_its_miss
 def test_more_nodes_share_all_load_but_that_of_the_hottest_key():
     """The key takes 18% of its node, which leaves 3,400 reads/s for its share of the other 88,200: 26 nodes."""
     answer = even_store().with_values({"cache": None, "workload.hot_keys": {"top": 0.02}}).cache_size()
-    assert answer._analysis._likely_nodes(answer.evaluation.planned) == answer.without.nodes == 27
+    assert answer._analysis._likely_nodes(answer.evaluation._decision.planned) == answer.without.nodes == 27
 
 
 def test_the_doubts_are_the_answers_for_an_exponent_that_is_a_tenth_lower_or_higher():

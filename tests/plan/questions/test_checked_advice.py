@@ -6,6 +6,7 @@ import tomllib
 import pytest
 from paths import ROOT
 from shared_plans import shared_plan
+from verdicts import advised_change
 
 from scalemodel._planner.moves import ZONES, KeyChange
 from scalemodel.plan import Plan
@@ -75,7 +76,7 @@ def assert_checked(plan, answer):
         assert answer.recommended == plan.evaluate().recommended
         assert not answer.change or answer.change in [option.change for option in answer.options]
         assert not answer.decision.startswith(("Keep", "No change"))
-        assert answer.change or plan.evaluate().fix is None
+        assert answer.change or plan.evaluate()._decision.fix is None
 
 
 @pytest.mark.slow
@@ -117,7 +118,7 @@ def test_tolerating_a_region_failure_rules_out_cross_region_quorums():
     plan = plan_of(TWO_REGIONS)
     answer = plan.consistency()
     assert answer.numbers["consistency"] == "LOCAL_QUORUM"
-    assert answer.change == plan.evaluate().change.change
+    assert answer.change == advised_change(plan.evaluate())
     assert answer.tradeoffs == [
         "a region failure can lose acknowledged writes",
         "requests fail with 2 nodes down",
@@ -157,7 +158,7 @@ def test_an_overloaded_cluster_gets_nodes_and_no_speculative_reads():
     answer = plan.tail_latency(budget=0.15)
     assert answer.faster
     assert list(answer.change) == ["cluster.nodes"]
-    assert answer.change == plan.evaluate().change.change
+    assert answer.change == advised_change(plan.evaluate())
     assert "Send a speculative read" not in answer.decision
 
 
@@ -204,7 +205,7 @@ def test_a_cache_that_does_not_pay_is_removed_once_its_hits_are_measured():
 def test_a_whole_system_gets_the_fix_of_its_verdict(name):
     plan = shared_plan(ROOT / "data" / "systems" / "shop.toml")
     answer = plan.ask(name)
-    assert answer.change == plan.evaluate().change != {}
+    assert answer.change == advised_change(plan.evaluate()) != {}
     assert_checked(plan, answer)
 
 
@@ -218,4 +219,4 @@ def test_the_headroom_of_a_whole_system_ends_at_a_target():
     answer = plan.headroom()
     assert answer.numbers["headroom"] == pytest.approx(0.4, rel=0.01)
     assert answer.numbers["requests_per_s"] == pytest.approx(6_000, rel=0.01)
-    assert answer.decision in plan.evaluate().finding
+    assert answer.decision in plan.evaluate()._finding

@@ -40,7 +40,7 @@ def test_the_tolerable_cache_loss_matches_the_spare_capacity():
 
 def test_cold_utilisation_agrees_with_the_evaluation():
     plan = a_store(2)
-    evaluated = next(state for situation, state in plan.evaluate().states.items() if situation.cold)
+    evaluated = next(state for situation, state in plan.evaluate()._decision.states.items() if situation.cold)
     assert plan.cold_cache().numbers["busiest_utilisation_without_cache"] == evaluated.utilisation.median
 
 

@@ -5,6 +5,7 @@ import math
 import pytest
 from inline_snapshot import snapshot
 from scipy.optimize import brentq
+from verdicts import advised_change
 from wording import ends_with, says
 
 from scalemodel.plan import Model, Plan
@@ -118,7 +119,7 @@ def test_a_target_missed_by_every_level_is_not_listed_as_a_drawback():
         targets={"stale_reads": 0.01},
     )
     answer = plan.consistency()
-    assert answer.change == plan.evaluate().change.change != {}
+    assert answer.change == advised_change(plan.evaluate()) != {}
     assert not answer.to_frame()["drawback"].str.contains("recovery").any()
 
 

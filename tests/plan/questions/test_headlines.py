@@ -64,7 +64,7 @@ def test_all_commands_prefer_a_hot_key_cache_to_nodes_that_pass_half_of_the_time
     evaluation = plan.evaluate()
     cache, nodes = evaluation.options
     assert nodes.chance < 0.6 < 0.95 < cache.chance
-    assert evaluation.fix.change == nodes.change
+    assert evaluation._decision.fix.change == nodes.change
     for answer in (plan.hot_keys(), plan.headroom(), plan.load_balance(), plan.optimize()):
         assert answer.recommended.change == cache.change
     assert plan.hot_keys().decision.startswith(f"Use {cache.label} in each client, if stale reads")
@@ -82,7 +82,9 @@ def test_nodes_are_removed_only_after_the_new_hit_ratio_is_measured():
     assert starts_with(answer.decision, snapshot("Enlarge the cache to 104 GB for a hit ratio of about 93% (now 87%)."))
     assert says(answer.decision, snapshot("If a measurement confirms that, you can resize to 9 nodes"))
     without_gain = plan.replace(nodes=answer.nodes).evaluate()
-    utilisation = max(state.utilisation.median for situation, state in without_gain.states.items() if situation.asked)
+    utilisation = max(
+        state.utilisation.median for situation, state in without_gain._decision.states.items() if situation.asked
+    )
     assert utilisation > 1
     assert f"only 87%, the busiest node would reach {utilisation:.0%} utilisation with one zone down" in answer.decision
 

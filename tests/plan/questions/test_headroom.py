@@ -7,6 +7,7 @@ import pytest
 from inline_snapshot import snapshot
 from paths import TEST_PLANS
 from shared_plans import shared_plan
+from verdicts import advised_change
 from wording import starts_with
 
 from scalemodel.plan import Plan
@@ -32,8 +33,8 @@ def cluster(rate=50_000, **more):
 def test_headroom_agrees_with_the_verdict(path):
     plan = shared_plan(path)
     answer, verdict = plan.headroom(), plan.evaluate()
-    assert answer.numbers["headroom"] == pytest.approx(verdict.limit.factor - 1)
-    assert answer.change == ({} if verdict.holds else verdict.change.change)
+    assert answer.numbers["headroom"] == pytest.approx(verdict._decision.limit.factor - 1)
+    assert answer.change == ({} if verdict.holds else advised_change(verdict))
     assert answer.decision.startswith("No headroom") != verdict.holds
     assert (answer.numbers["headroom"] < 0) != verdict.holds
 

@@ -53,7 +53,7 @@ def test_listing_a_region_first_moves_the_leader_there():
     cluster = {"nodes": 9, "regions": ["eu", "us", "asia"], "round_trips": trips, "capacity": 10_000}
     moved = plan(cluster=cluster)
     assert (moved.leader_placement().best.region, moved.leader_placement().change) == ("eu", {})
-    state = next(iter(moved.evaluate().states.values()))
+    state = next(iter(moved.evaluate()._decision.states.values()))
     assert float(state.writes.quantile(0.5)) == pytest.approx(plan().leader_placement().best.seconds["eu"][1], abs=1e-4)
 
 

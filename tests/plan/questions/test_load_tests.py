@@ -4,6 +4,7 @@ import pytest
 from click.testing import CliRunner
 from inline_snapshot import snapshot
 from paths import ROOT
+from verdicts import advised_change
 from wording import says
 
 from scalemodel.cli import main
@@ -47,8 +48,8 @@ def test_the_verdict_is_that_of_the_plan_with_the_measured_node():
     plan = read_plan(ROOT / "tests/data/starter/orders.toml")
     answer = plan.load_tests(str(LOG))
     changed = plan.with_values({"cluster.capacity": answer.numbers["capacity"], **latencies(answer)})
-    assert changed.evaluate().finding == answer.reasons[1]
-    assert changed.evaluate().change.change == {"cluster.nodes": answer.numbers["nodes"]}
+    assert changed.evaluate()._finding == answer.reasons[1]
+    assert advised_change(changed.evaluate()) == {"cluster.nodes": answer.numbers["nodes"]}
 
 
 def latencies(answer):

@@ -28,7 +28,7 @@ def test_etcd_takes_as_long_as_measured():
 @pytest.mark.slow
 def test_the_failover_time_agrees_with_the_evaluation():
     plan = read_plan(ROOT / "notebooks" / "configuration.toml")
-    (found,) = [each.value for each in plan.evaluate().numbers if each.name == "time to replace a lost primary"]
+    (found,) = [each.value for each in plan.evaluate()._numbers if each.name == "time to replace a lost primary"]
     assert plan.failover().numbers["takeover"] == found
 
 

@@ -60,7 +60,7 @@ def test_the_recommended_cache_gives_the_reported_utilisation():
     answer = plan.hot_keys(cached=10)
     assert answer.numbers["remedy"] == "a cache for the 10 hottest keys"
     cached = plan.replace(**answer.change).evaluate()
-    busiest = max(state.utilisation.median for situation, state in cached.states.items() if situation.asked)
+    busiest = max(state.utilisation.median for situation, state in cached._decision.states.items() if situation.asked)
     assert busiest == pytest.approx(answer.numbers["busiest_utilisation_with_it"], rel=1e-6)
     assert cached.holds
 
@@ -95,7 +95,7 @@ def test_a_cache_keeps_the_keys_that_are_known_to_be_hot():
     assert state.loaded.profile.total == pytest.approx(1 - 0.025)
     answer = plan.hot_keys()
     assert answer.numbers["busiest_utilisation_with_it"] < answer.numbers["busiest_utilisation"]
-    (shown,) = [each.value for each in plan.evaluate().numbers if each.name == "hottest key"]
+    (shown,) = [each.value for each in plan.evaluate()._numbers if each.name == "hottest key"]
     assert shown == 0.04
 
 

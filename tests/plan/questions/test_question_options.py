@@ -61,7 +61,7 @@ def test_the_headroom_has_all_moves_of_a_cluster_and_of_a_system():
         plan = shared_plan(path)
         evaluation = plan.evaluate()
         answer = plan.headroom()
-        assert (answer.options, answer.moves) == (evaluation.options, evaluation.moves)
+        assert (answer.options, answer.moves) == (evaluation.options, evaluation._decision.moves)
         assert plan.tail_latency().recommended == evaluation.recommended
 
 

@@ -3,6 +3,7 @@
 import math
 
 import pytest
+from verdicts import advised_change
 
 from scalemodel.plan import Model, Plan
 
@@ -26,7 +27,7 @@ def test_agrees_with_the_target_of_the_plan(attempts, rate):
     found = plan.recovery()
     if rate > 120_000:
         assert found.overloaded
-        assert found.change == plan.evaluate().change.change
+        assert found.change == advised_change(plan.evaluate())
         assert math.isinf(Model(plan.design, plan.workload).recovery)
     else:
         assert found.seconds == Model(plan.design, plan.workload).recovery
@@ -78,7 +79,7 @@ def test_the_recovery_target_limits_the_acceptable_settings():
     plan = cluster(attempts=2, budget="tokens").with_values({"targets.recovery": 11.0})
     assert list(plan.recovery().change) == ["clients.max_concurrent"]
     hasty = plan.with_values({"targets.recovery": 2.0})
-    assert (hasty.recovery().best, hasty.recovery().change) == (None, hasty.evaluate().change.change)
+    assert (hasty.recovery().best, hasty.recovery().change) == (None, advised_change(hasty.evaluate()))
     assert plan.with_values({"targets.recovery": 60.0}).recovery().decision.startswith("The cluster recovers")
 
 

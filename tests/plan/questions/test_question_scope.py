@@ -34,7 +34,7 @@ def test_full_disks_start_no_search_until_the_fix_is_read(question):
     plan = ring(disk="40%")
     answer = plan.ask(question)
     assert "scalemodel evaluate" in " ".join([str(answer), *answer.reasons])
-    assert "search" not in vars(answer.evaluation)
+    assert "search" not in vars(answer.evaluation._decision)
     assert answer.recommended == plan.evaluate().recommended
     assert plan.replace(**answer.change).evaluate().holds
 

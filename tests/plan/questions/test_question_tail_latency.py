@@ -140,7 +140,7 @@ def test_a_target_missed_only_with_a_zone_down_counts_as_missed():
 
 
 def _zone_down(plan: Plan):
-    return next(state for situation, state in plan.evaluate().states.items() if situation.lost == "zone")
+    return next(state for situation, state in plan.evaluate()._decision.states.items() if situation.lost == "zone")
 
 
 @pytest.fixture(scope="module")

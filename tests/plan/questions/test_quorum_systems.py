@@ -2,6 +2,7 @@
 
 import pytest
 from inline_snapshot import snapshot
+from verdicts import advised_change
 from wording import says
 
 from scalemodel.plan import Plan
@@ -54,7 +55,7 @@ def test_four_replicas_get_a_read_quorum_of_two():
     assert answer.change == {"consistency": {"reads": 2, "writes": 3}}
     assert answer.numbers["best_per_s"] / answer.numbers["majority_per_s"] == pytest.approx(3.3 / 2.6, rel=0.01)
     changed = small.with_values({"consistency": {"reads": 2, "writes": 3}}).evaluate()
-    state = next(iter(changed.states.values()))
+    state = next(iter(changed._decision.states.values()))
     assert 100_000 / state.utilisation.median == pytest.approx(answer.numbers["best_per_s"], rel=0.01)
 
 
@@ -63,7 +64,7 @@ def test_a_missed_target_is_fixed_first():
     cluster = {"nodes": 60, "zones": 2, "capacity": 10_000}
     answer = plan(4, cluster=cluster, targets={"tolerate": "zone"}).quorum_systems()
     assert answer.missed
-    assert answer.change == answer.evaluation.change.change
+    assert answer.change == advised_change(answer.evaluation)
 
 
 @pytest.mark.parametrize(("store", "why"), [("etcd", "a leader orders"), ("redis", "a primary orders")])
@@ -227,7 +228,7 @@ def test_riak_gains_nothing_from_a_smaller_read_quorum(replicas, reads, verb):
     answer = plan(replicas, system="riak", consistency={"reads": reads, "writes": 3}).quorum_systems()
     assert answer.best_per_s == answer.majority_per_s
     assert answer.decision.startswith(verb)
-    state = next(iter(answer.evaluation.states.values()))
+    state = next(iter(answer.evaluation._decision.states.values()))
     assert f"at {100 / state.utilisation.median:.0f}k" in answer.reasons[0]
 
 

@@ -46,7 +46,7 @@ def test_three_replicas_match_a_hand_calculation(zones):
 
 @pytest.mark.parametrize("zones", [1, 2, 3])
 def test_availability_agrees_with_the_evaluation(zones):
-    state = next(iter(plan(zones).evaluate().states.values()))
+    state = next(iter(plan(zones).evaluate()._decision.states.values()))
     assert 1 - state.availability == pytest.approx(plan(zones).replicas_and_zones().layouts[0].down, rel=1e-9)
 
 
@@ -144,8 +144,8 @@ def test_a_region_with_lower_availability_is_reported():
         targets={"availability": "99.9 %"},
     ).evaluate()
     assert not answer.holds
-    assert says(answer.finding, snapshot("is {} (target: {})."), "98.98%", "99.9%")
-    assert says(answer.finding, snapshot("Availability is lowest for clients in b."))
+    assert says(answer._finding, snapshot("is {} (target: {})."), "98.98%", "99.9%")
+    assert says(answer._finding, snapshot("Availability is lowest for clients in b."))
 
 
 @pytest.mark.slow

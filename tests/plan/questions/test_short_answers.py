@@ -78,14 +78,14 @@ def test_a_headline_says_if_its_design_fails_within_the_range_of_a_guess(seed):
     generator = random.Random(seed)
     plan = cassandra(round(10 ** generator.uniform(3.5, 5)), nodes=generator.choice([3, 6, 12]))
     evaluation = plan.evaluate()
-    if with_dearer_cpu(plan).replace(**evaluation.recommended.change).evaluate().missed:
-        remark = "may not be enough" if evaluation.missed else "not confirmed"
+    if with_dearer_cpu(plan).replace(**evaluation.recommended.change).evaluate()._decision.missed:
+        remark = "may not be enough" if evaluation._decision.missed else "not confirmed"
         assert remark in evaluation.title
-        assert remark in str(evaluation).splitlines()[-1 if evaluation.missed else 0]
+        assert remark in str(evaluation).splitlines()[-1 if evaluation._decision.missed else 0]
     for answer in filter(
         lambda answer: evaluation.holds or answer._analysis.proposed_fix, [plan.headroom(), plan.recovery()]
     ):
         if answer.change or answer._question == "headroom":
-            fails = bool(with_dearer_cpu(plan).replace(**answer.change).evaluate().missed)
+            fails = bool(with_dearer_cpu(plan).replace(**answer.change).evaluate()._decision.missed)
             assert answer.decision.endswith("may be missed if the CPU time per request is worse than assumed") == fails
             assert "Measure the CPU time per request" in one_line(answer) or not fails

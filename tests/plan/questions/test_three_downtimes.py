@@ -199,7 +199,7 @@ def test_every_answer_names_the_region_and_what_a_second_one_gives(one_region):
         text = " ".join(str(answer).split())
         assert "The largest cause of downtime is region failures (87%)." in text
         assert f"A second region would give 99.9985% for {two.cost:,.0f}/year" in text
-    assert evaluation.advice.startswith("Add regions")
+    assert evaluation._advice_sentences.startswith("Add regions")
     assert evaluation.explain("availability").title.endswith("(largest contribution: region failures)")
 
 

@@ -17,7 +17,7 @@ def columns_of(**prices):
         },
         targets={"utilisation": "70%"},
     )
-    return component_columns(plan.evaluate().outlook)
+    return component_columns(plan.evaluate()._decision.outlook)
 
 
 def test_each_component_has_its_nodes_and_cost():
@@ -38,4 +38,4 @@ def test_an_unknown_price_is_not_zero():
 
 def test_a_cluster_has_no_such_table():
     plan = Plan.of(workload={"rate": 100, "growth": "50%"}, cluster={"nodes": 3, "capacity": 600})
-    assert component_columns(plan.evaluate().outlook) == {}
+    assert component_columns(plan.evaluate()._decision.outlook) == {}

@@ -54,7 +54,7 @@ def text_between(written, start, end):
 @pytest.mark.weekly
 def test_the_decision_comes_first_and_then_each_question(page):
     verdict = evaluation_of(ORDERS)
-    parts = [verdict.title, verdict.finding, "Recommendation:", "Options", "Actions", "Contents"]
+    parts = [verdict.title, verdict._finding, "Recommendation:", "Options", "Actions", "Contents"]
     places = [*map(page.text.find, [*parts, "Targets in each situation"]), page.text.rfind("Appendix")]
     assert -1 not in places
     assert places == sorted(places)
@@ -140,7 +140,7 @@ def test_the_contents_follow_page_1_and_link_every_section(written, page):
 
 @pytest.mark.slow
 def test_the_verdict_is_stated_once(page):
-    assert page.text.count(evaluation_of(ORDERS).finding) == 1
+    assert page.text.count(evaluation_of(ORDERS)._finding) == 1
     assert "The plan misses its targets" not in page.text
 
 

@@ -68,7 +68,7 @@ def test_the_verdict_updates_at_once_and_the_advice_after_a_pause(monkeypatch):
 
     at_once, after = asyncio.run(move()), plan.replace(rate=more).evaluate()
     assert "misses its targets" in at_once
-    assert after.advice not in at_once
+    assert after._advice_sentences not in at_once
     assert answer.value.endswith(after._repr_html_())
-    assert f"Headroom: <b>{after.limit.factor - 1:.0%}</b>" in answer.value
+    assert f"Headroom: <b>{after._decision.limit.factor - 1:.0%}</b>" in answer.value
     assert f"Cost: <b><span>$</span>{round(after.cost, -1):,.0f}/year (assumed node price)</b>" in answer.value

@@ -62,7 +62,7 @@ def test_the_report_shows_the_text():
 @pytest.mark.parametrize("text", TEXTS)
 def test_pictures_show_the_text(text):
     answer = plan(text).evaluate()
-    busiest = next(state.name for state in answer.states if text in state.name)
+    busiest = next(state.name for state in answer._decision.states if text in state.name)
     for ax in (answer.plot(), answer.explain("read_p99", busiest).plot()):
         ax.figure.canvas.draw()  # a formula that makes no sense is an error
         drawn = [each.get_text() for each in ax.findobj(Text)]

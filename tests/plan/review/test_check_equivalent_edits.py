@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from paths import ROOT
 from repositories import check
+from verdicts import check_rows
 
 from scalemodel import read_plan
 from scalemodel._io.toml import toml
@@ -109,7 +110,7 @@ def test_an_order_that_changes_a_figure_is_a_changed_input(file, tmp_path):
 
 def figures(plan):
     evaluation = plan.evaluate()
-    values = {(cell.promise, cell.situation): cell.got for cell in evaluation.cells}
+    values = {(row["target"], row["situation"]): row["value"] for row in check_rows(evaluation)}
     return values | {"cost": evaluation.cost, "headroom": evaluation.headroom}
 
 

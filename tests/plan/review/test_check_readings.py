@@ -94,7 +94,7 @@ def test_the_figures_and_the_fix_are_those_of_the_true_plan(gate, added):
     assert "FAIL" in text
     assert "All targets met" not in text
     assert f"→ {true.headroom:.0%}" in text
-    assert re.search(r"Fix: [^(]*", true.advice)[0] in text
+    assert re.search(r"Fix: [^(]*", true._advice_sentences)[0] in text
     assert lines_in(text) == ['consistency.reads = "ONE"']
 
 

@@ -56,8 +56,8 @@ def test_a_plan_with_uncertain_inputs_can_miss_its_lead_time(system, rate, clust
         targets={"utilisation": "70%", "confidence": 0.9, "lead_time": "6 months"},
     )
     evaluation = plan.evaluate()
-    assert (evaluation.holds, evaluation.missed) == (False, ())
-    assert says(" ".join(evaluation.broken), snapshot("an order is overdue"))
+    assert (evaluation.holds, evaluation._decision.missed) == (False, ())
+    assert says(" ".join(evaluation._missed_lines), snapshot("an order is overdue"))
     assert plan.replace(**evaluation.recommended.change).evaluate().holds
 
 
@@ -101,7 +101,7 @@ def test_a_faster_volume_competes_with_nodes_under_uncertain_inputs():
         targets={"utilisation": "70%", "tolerate": "zone", "confidence": 0.9},
     )
     evaluation = plan.evaluate()
-    nodes_alone = next(option for option in evaluation.options if option.change == evaluation.fix.change)
+    nodes_alone = next(option for option in evaluation.options if option.change == evaluation._decision.fix.change)
     assert list(nodes_alone.change) == ["cluster.nodes"]
     assert evaluation.recommended.cost < 0.7 * nodes_alone.cost
     assert evaluation.recommended.chance >= 0.9

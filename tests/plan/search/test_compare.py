@@ -34,7 +34,7 @@ def written(folder, text, name="plan.toml"):
 def assert_equal_to_evaluate(option, path):
     answer = read_plan(path).evaluate()
     assert option["holds"] == answer.holds
-    assert (option["cost"], option["headroom"]) == pytest.approx((answer.cost, answer.limit.factor - 1))
+    assert (option["cost"], option["headroom"]) == pytest.approx((answer.cost, answer._decision.limit.factor - 1))
     assert [check["limit"] for check in option["checks"]] == pytest.approx([c.target.limit for c in answer.checks])
     values = [None if check.value in (None, math.inf) else check.value for check in answer.checks]
     assert [check["value"] for check in option["checks"]] == pytest.approx(values)

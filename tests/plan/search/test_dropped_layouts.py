@@ -128,5 +128,5 @@ def test_a_loss_that_further_copies_prevent_is_not_certain():
     search = ClusterSearch.of(plan.space, plan.workload, plan.targets, {}, safe_options)
     layout = search.designs()[0]
     models = map(search.model(layout).with_nodes, (3, 9))
-    loss_today, later_loss = (model._write_safety_lost(search.current.planned) for model in models)
+    loss_today, later_loss = (model._write_safety_lost(search.current._decision.planned) for model in models)
     assert search._certain_write_loss(layout) <= later_loss < loss_today

@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 from inline_snapshot import snapshot
 from small_plans import even, orders
+from verdicts import missed_targets
 from wording import ends_with, says
 
 from scalemodel.plan import (
@@ -127,7 +128,7 @@ def test_the_first_row_is_the_current_cluster_with_its_cost_and_missed_targets()
     assert (first[""], first["nodes"], first["consistency"]) == ("now", "6", "LOCAL_QUORUM")
     assert (found.in_words[""] == "now").sum() == 1
     assert found.now["cost"] == pytest.approx(Model(plan.design, plan.workload).cost)
-    assert {cell.promise for cell in plan.evaluate().cells if cell.missed} == {"read_p99", "utilisation"}
+    assert missed_targets(plan.evaluate()) == {"read_p99", "utilisation"}
     assert first["missed targets"] == found.now["broken"] == missed
     assert all(missed in " ".join(text.split()) for text in (str(found), found._repr_html_()))
 
@@ -293,7 +294,7 @@ def test_many_more_nodes_are_tried_than_the_load_alone_needs():
         placement={"replicas": 3},
         clients={"timeout": 0.05, "attempts": 3},
     )
-    change = plan.evaluate().change
-    assert change.by_nodes
-    assert 90 < change.design.nodes <= 180
-    assert plan.replace(**change.change).evaluate().holds
+    fix = plan.evaluate()._decision.fix
+    assert fix.only_resizes
+    assert 90 < fix.model.design.nodes <= 180
+    assert plan.replace(**fix.change).evaluate().holds

@@ -34,7 +34,7 @@ def ruled_out(keys, choice=RESIZES):
     """Return the target that no size meets, for a plan that fails as it is."""
     evaluation = plan_with(keys).evaluate()
     assert not evaluation.holds
-    target = target_beyond_resizes(evaluation.planned, choice)
+    target = target_beyond_resizes(evaluation._decision.planned, choice)
     return target and target.metric.name
 
 
@@ -101,5 +101,5 @@ def test_five_replicas_in_three_zones_shrink_to_a_size_that_passes(target):
 
 def test_the_resizes_of_a_plan_do_not_depend_on_its_failure_rates():
     evaluation = plan_with(NODE_FAILURES | {"targets.availability": "99.99%"}).evaluate()
-    resizes = dict.fromkeys(move.name for move in evaluation.planned.moves if RESIZES.allows(move))
+    resizes = dict.fromkeys(move.name for move in evaluation._decision.planned.moves if RESIZES.allows(move))
     assert evaluation._decision.move_names(RESIZES) == list(resizes)

@@ -2,6 +2,7 @@
 
 import re
 
+import pandas as pd
 import pytest
 
 from scalemodel import Plan
@@ -61,8 +62,8 @@ def test_the_notes_say_which_ring_is_meant(ledger, factors):
     assert note.startswith('"replicas 2":')
     new_ring = ledger.replace(replicas=2, **{"placement.replication_factor": 2})
     assert (
-        new_ring.evaluate().situations["busiest_utilisation"][0]
-        < factors.options[0].plan.replace(nodes=12).evaluate().situations["busiest_utilisation"][0]
+        pd.DataFrame(new_ring.evaluate()._situations())["busiest_utilisation"][0]
+        < pd.DataFrame(factors.options[0].plan.replace(nodes=12).evaluate()._situations())["busiest_utilisation"][0]
     )
     assert not any("existing ring" in note for note in new_ring.compare(replicas=[2]).notes)
 

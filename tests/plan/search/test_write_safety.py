@@ -134,7 +134,7 @@ def test_no_step_of_a_forecast_loses_writes_on_the_way_to_an_option_that_keeps_t
         consistency={"writes": "sync"},
         targets={"utilisation": "70%", "tolerate": "node"},
     )
-    outlook = plan.evaluate().outlook
+    outlook = plan.evaluate()._decision.outlook
     assert [outlook.fix_of(step).change for step in outlook.steps] == [{"cluster.zones": 5, "cluster.nodes": 5}]
 
 
@@ -238,16 +238,16 @@ def test_the_fix_and_the_optimum_give_a_fourth_server_its_own_zone():
         (system, "stores.db"),
         (system.replace(explore={"api.capacity": [2000, 4000]}), "stores.db"),
     ):
-        for change in (plan.evaluate().fix.change, plan.optimize().change):
+        for change in (plan.evaluate()._decision.fix.change, plan.optimize().change):
             assert change[f"{table}.nodes"] == change[f"{table}.zones"] == 4
-        assert "does not help" not in plan.evaluate().finding
+        assert "does not help" not in plan.evaluate()._finding
 
 
 @pytest.mark.slow
 def test_no_smaller_size_removes_the_standby():
     plan = Plan.of(system="rds", workload={"rate": 100}, cluster={"nodes": 3, "capacity": 5000, "price": 1000})
-    assert plan.evaluate().fix.change == plan.optimize().change == {"cluster.nodes": 2}
-    assert plan.replace(nodes=2).evaluate().fix is None
+    assert plan.evaluate()._decision.fix.change == plan.optimize().change == {"cluster.nodes": 2}
+    assert plan.replace(nodes=2).evaluate()._decision.fix is None
     assert plan.replace(nodes=2).optimize().change == {}
     assert system_with({"system": "rds", "nodes": 3, "zones": 1}).optimize().change["stores.db.nodes"] == 2
 

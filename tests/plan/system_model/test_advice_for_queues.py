@@ -4,7 +4,7 @@ import math
 
 import pytest
 from inline_snapshot import snapshot
-from verdicts import failure, overloaded
+from verdicts import advised_change, failure, overloaded
 from wording import says
 
 from scalemodel.plan import Plan
@@ -34,15 +34,15 @@ def test_the_fix_gives_each_component_its_minimum_nodes_and_partitions():
     """
     plan = tracking()
     found = plan.evaluate()
-    assert found.change == {
+    assert advised_change(found) == {
         "services.web.nodes": 44,
         "services.indexer.nodes": 17,
         "queues.events.partitions": 86,
         "queues.events.nodes": 10,
     }
-    assert plan.with_values(found.change).evaluate().holds
-    for key, number in found.change.items():
-        assert not plan.with_values(found.change | {key: number - 1}).evaluate().holds
+    assert plan.with_values(advised_change(found)).evaluate().holds
+    for key, number in advised_change(found).items():
+        assert not plan.with_values(advised_change(found) | {key: number - 1}).evaluate().holds
 
 
 @pytest.mark.slow
@@ -57,7 +57,7 @@ def test_explore_reports_the_partitions_that_the_minimum_size_needs():
 def test_more_replicas_are_combined_with_sizes():
     """With a node and a zone down, one of three replicas is left, and a partition needs two."""
     plan = tracking(tolerate=["node", "zone"])
-    change = plan.evaluate().change
+    change = advised_change(plan.evaluate())
     assert change["queues.events.replicas"] == 5  # of 4, a zone has 2
     assert plan.with_values(change).evaluate().holds
 
@@ -80,9 +80,9 @@ def test_the_fix_adds_queue_replicas_and_consumer_nodes_together():
     )
     answer = plan.evaluate()
     assert failure(answer) == overloaded("log", "a node lost", math.inf)
-    assert answer.change["services.auditor.nodes"] == 4
-    assert answer.change["queues.log.replicas"] == 3
-    assert plan.with_values(answer.change).evaluate().holds
+    assert advised_change(answer)["services.auditor.nodes"] == 4
+    assert advised_change(answer)["queues.log.replicas"] == 3
+    assert plan.with_values(advised_change(answer)).evaluate().holds
 
 
 def test_a_disk_can_be_full_first():
@@ -99,7 +99,7 @@ def test_a_disk_can_be_full_first():
 def test_broker_disk_space_limits_the_headroom():
     """Segments take 4.6% of 15 brokers, and the mean load 51.8%: 45.4% more fills them to Kafka's 80%."""
     found = tracking(nodes=15, partitions=860).with_values({"services.web.nodes": 90, "services.indexer.nodes": 90})
-    assert found.evaluate().finding == ("All targets met. Headroom: 45% (limit: fullest disk of events at peak).")
+    assert found.evaluate()._finding == ("All targets met. Headroom: 45% (limit: fullest disk of events at peak).")
 
 
 @pytest.mark.slow
@@ -120,14 +120,14 @@ def test_the_fix_raises_the_autoscaling_limit():
         queues={"stream": {"system": "kinesis", "shards": 4, "consumer": "mailer"}},
     )
     found = plan.evaluate()
-    assert found.change == {"services.mailer.scale.max_replicas": 18, "queues.stream.shards": 72}
-    assert says(found.advice, snapshot("an autoscaling limit of {} nodes for mailer (now {})"), 18, 10)
-    assert plan.with_values(found.change).evaluate().holds
+    assert advised_change(found) == {"services.mailer.scale.max_replicas": 18, "queues.stream.shards": 72}
+    assert says(found._advice_sentences, snapshot("an autoscaling limit of {} nodes for mailer (now {})"), 18, 10)
+    assert plan.with_values(advised_change(found)).evaluate().holds
 
 
 @pytest.mark.slow
 def test_no_replica_helps_a_queue_whose_region_is_down():
-    advice = tracking(tolerate="region").evaluate().advice
+    advice = tracking(tolerate="region").evaluate()._advice_sentences
     assert "replicas" not in advice
     assert "a single region" in advice
 
@@ -143,6 +143,6 @@ def test_a_single_primary_needs_faster_nodes():
             stores={"orders": {"system": "postgresql", "nodes": 3, "capacity": capacity}},
         ).evaluate()
 
-    assert "1.78 times the capacity" in orders(9_000).advice
+    assert "1.78 times the capacity" in orders(9_000)._advice_sentences
     assert orders(1.78 * 9_000).holds
     assert not orders(1.77 * 9_000).holds

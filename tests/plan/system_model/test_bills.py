@@ -26,7 +26,7 @@ APP = {"nodes": 3, "capacity": 1e6, "latency": "1 ms", "price": 0}
 
 
 def bill(system, workload, **cluster):
-    return Plan.of(system=system, workload=workload, cluster=cluster).evaluate().bill
+    return Plan.of(system=system, workload=workload, cluster=cluster).evaluate()._decision.bill
 
 
 def system_with(store, reads, writes, peak=1, **tables):
@@ -64,14 +64,16 @@ def test_a_store_costs_the_same_alone_and_as_the_only_store_of_a_system(store):
         within = system_with({"system": store, **cluster, **data}, reads, writes, peak).evaluate()
         assert alone.cost > 0
         assert within.cost == pytest.approx(alone.cost)
-        assert within.bill.parts == pytest.approx(alone.bill.parts)
-        assert alone.bill.total == pytest.approx(alone.cost)
+        assert within._decision.bill.parts == pytest.approx(alone._decision.bill.parts)
+        assert alone._decision.bill.total == pytest.approx(alone.cost)
 
 
 def test_a_table_in_a_system_is_provisioned_for_its_peak():
     store = {"system": "dynamodb", "objects": 2e8, "object_bytes": "2 kB"}
     units = 4500 * 0.00013 * 8766 + 2400 * 0.00065 * 8766
-    assert system_with(store, 3000, 400, peak=3).evaluate().bill.parts == pytest.approx({"storage": 1200, "io": units})
+    assert system_with(store, 3000, 400, peak=3).evaluate()._decision.bill.parts == pytest.approx(
+        {"storage": 1200, "io": units}
+    )
 
 
 def test_a_store_in_its_own_file_is_priced_at_the_load_of_the_system(tmp_path):
@@ -143,7 +145,7 @@ def test_memorydb_bills_the_bytes_written():
     ],
 )
 def test_a_queue_in_a_system_pays_for_its_traffic(keys, crossings):
-    parts = system_with_queue(message="1 kB", **keys).bill.parts
+    parts = system_with_queue(message="1 kB", **keys)._decision.bill.parts
     assert parts.get("traffic", 0.0) == pytest.approx(0.03 * SECONDS_PER_YEAR * crossings * 0.02)
 
 
@@ -151,14 +153,20 @@ def test_a_queue_in_a_system_pays_for_its_traffic(keys, crossings):
 def test_a_queue_costs_what_its_cluster_costs_alone(disk):
     workload = {"rate": 60_000, "read_fraction": 0.5, "retention": "1 day", "object_bytes": 1000}
     cluster = {"nodes": 6, "zones": 3, "machine": "m5.2xlarge", **disk}
-    alone = Plan.of(system="kafka", workload=workload, cluster=cluster, placement={"partitions": 36}).evaluate().bill
+    alone = (
+        Plan.of(system="kafka", workload=workload, cluster=cluster, placement={"partitions": 36})
+        .evaluate()
+        ._decision.bill
+    )
     assert "storage" in alone.parts
-    assert system_with_queue(message="1 kB", machine="m5.2xlarge", **disk).bill.parts == pytest.approx(alone.parts)
+    assert system_with_queue(message="1 kB", machine="m5.2xlarge", **disk)._decision.bill.parts == pytest.approx(
+        alone.parts
+    )
 
 
 @pytest.mark.parametrize(("keys", "copies"), [({"nodes": 7}, 2), ({"nodes": 7, "zones": 1}, 0)])
 def test_a_queue_in_each_region_pays_for_all_nodes(keys, copies):
-    parts = system_with_queue(message="1 kB", price=1000, regions=2, **keys).bill.parts
+    parts = system_with_queue(message="1 kB", price=1000, regions=2, **keys)._decision.bill.parts
     assert parts["nodes"] == pytest.approx(7000)
     assert parts.get("traffic", 0.0) == pytest.approx(0.03 * SECONDS_PER_YEAR * copies * 5 / 3 * 0.02)
 
@@ -172,8 +180,8 @@ def test_what_has_no_price_is_named_and_hides_nothing_else():
     assert (answer["cost"], answer["unpriced"]) == (None, ["app"])
     assert answer["cost_by_part"]["storage"] == pytest.approx(1200)
     assert answer["cost_by_component"]["db"]["price_basis"] == ["provisioned capacity"]
-    assert says(evaluation.advice, snapshot("The other parts cost {}/year"), "$7,470")
-    assert "Not priced: app." in evaluation.details()
+    assert says(evaluation._advice_sentences, snapshot("The other parts cost {}/year"), "$7,470")
+    assert "Not priced: app." in evaluation._details()
 
 
 @pytest.mark.slow(after=2)
@@ -190,8 +198,8 @@ def test_the_price_basis_is_shown_and_an_assumed_price_is_marked(cluster, basis)
     plan = Plan.of(workload={"rate": 30_000}, cluster={"nodes": 3} | cluster, targets={"utilisation": 0.7})
     evaluation = plan.evaluate()
     assert evaluation.to_dict()["price_basis"] == [basis]
-    assert f"Price basis: {basis}." in evaluation.details()
-    for text in (evaluation.advice, plan.compare(nodes=[48]).title):
+    assert f"Price basis: {basis}." in evaluation._details()
+    for text in (evaluation._advice_sentences, plan.compare(nodes=[48]).title):
         assert ("assumed node price" in text) == (basis == "assumed price")
 
 
@@ -224,7 +232,7 @@ def test_a_forecast_reserves_nothing_where_nothing_can_be_reserved():
     plan = Plan.of(system="msk", workload=GROWING, cluster={"nodes": 3, "zones": 3, "machine": "kafka.m5.2xlarge"})
     forecast = plan.forecast()
     assert forecast.numbers["reserved_nodes"] is None
-    assert forecast.to_dict()["cost_by_part"]["nodes"] == pytest.approx(plan.evaluate().bill.parts["nodes"])
+    assert forecast.to_dict()["cost_by_part"]["nodes"] == pytest.approx(plan.evaluate()._decision.bill.parts["nodes"])
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import numpy as np
 import pytest
+from verdicts import advised_change
 
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan
@@ -142,10 +143,10 @@ def test_more_local_caches_bring_their_own_memory(trace):
     plan = system({"near": traced(trace, 400, nodes=4, capacity=1_300, routing="random")}, rate=10_000)
     plan = plan.replace(**{"db.capacity": 9_000})
     verdict = plan.evaluate()
-    assert verdict.change == {"caches.near.nodes": 8, "caches.near.hits.objects": 800}
-    advised = plan.with_values(verdict.change)
+    assert advised_change(verdict) == {"caches.near.nodes": 8, "caches.near.hits.objects": 800}
+    advised = plan.with_values(advised_change(verdict))
     assert advised.evaluate().holds
-    assert advised.system.parts["near"].hits == verdict.fix.model.system.parts["near"].hits
+    assert advised.system.parts["near"].hits == verdict._decision.fix.model.system.parts["near"].hits
 
 
 @pytest.mark.slow
@@ -156,7 +157,7 @@ def test_a_lost_local_cache_loses_no_key(trace, routing, is_emptied):
     plan = system({"near": traced(trace, size, routing=routing)}, store, targets={"tolerate": "zone"})
     verdict = plan.evaluate()
     assert verdict.holds
-    assert any("also empties" in risk for risk in verdict.words.risks) == is_emptied
+    assert any("also empties" in risk for risk in verdict._decision.words.risks) == is_emptied
 
 
 def test_a_pickled_plan_replays_the_same_misses(trace):

@@ -2,6 +2,7 @@
 
 import pytest
 from click.testing import CliRunner
+from verdicts import advised_change
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
@@ -40,10 +41,10 @@ def no_simulation(monkeypatch):
 def test_a_collapse_under_retries_fails_the_plan_and_the_advice_survives():
     verdict = retrying().evaluate()
     assert not verdict.holds
-    assert "retries" in verdict.finding
+    assert "retries" in verdict._finding
     assert -0.4 < verdict.headroom < 0
-    assert verdict.change == {"services.api.nodes": 2}
-    assert retrying().replace(**verdict.change).evaluate().holds
+    assert advised_change(verdict) == {"services.api.nodes": 2}
+    assert retrying().replace(**advised_change(verdict)).evaluate().holds
 
 
 @pytest.mark.parametrize("plan", [retrying(100), retrying(attempts=1)], ids=["half the capacity", "no retries"])
@@ -87,10 +88,10 @@ def test_the_simulation_decides_a_latency_that_the_model_has_too_low():
     simulated = simulate(plan.system, calls=2e6, progress=False).percentile("page", 0.99)[1]
     assert simulated > 1.5 * modelled
     assert not verdict.holds
-    assert verdict.failure.value == verdict.requests["p99"][0] == pytest.approx(simulated, rel=0.25)
-    assert "simulation" in verdict.finding
+    assert verdict._decision.failure.value == verdict.requests["p99"][0] == pytest.approx(simulated, rel=0.25)
+    assert "simulation" in verdict._finding
     trial._simulated.cache_clear()
-    assert plan.evaluate().failure.value == verdict.failure.value
+    assert plan.evaluate()._decision.failure.value == verdict._decision.failure.value
     assert revisiting(f"{2 * simulated} s").evaluate().holds
 
 

@@ -22,7 +22,7 @@ def test_a_primary_whose_queue_misses_a_latency_gets_a_larger_machine():
     store |= {"capacity": 4_500, "latency": {"read": "2 ms", "contention": 0}}
     plan = behind_a_service(store, {"rate": 4_000, "p99": "12 ms"}, utilisation="90%")
     evaluation = plan.evaluate()
-    assert {check.target.metric.name for check in evaluation.missed} == {"p99"}
+    assert {check.target.metric.name for check in evaluation._decision.missed} == {"p99"}
     assert evaluation.recommended.label == "m6i.xlarge for db"
     assert plan.replace(**evaluation.recommended.change).evaluate().holds
 
@@ -51,8 +51,8 @@ def test_only_its_hottest_key_limits_a_table_that_is_split_beyond_the_modelled_p
     )
     linear_rate = 0.7 * 3_000 / (hottest + 1 / 1_000)
     max_rate = max(1_350 / hottest, linear_rate)
-    assert 10_000 * alone.evaluate().limit.factor == pytest.approx(max_rate, rel=0.02)
-    assert 10_000 * system.evaluate().limit.factor == pytest.approx(max_rate, rel=0.02)
+    assert 10_000 * alone.evaluate()._decision.limit.factor == pytest.approx(max_rate, rel=0.02)
+    assert 10_000 * system.evaluate()._decision.limit.factor == pytest.approx(max_rate, rel=0.02)
 
 
 @pytest.mark.weekly

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from inline_snapshot import snapshot
 from paths import ROOT
 from shared_plans import evaluation_of, shared_plan
-from verdicts import failure, overloaded
+from verdicts import advised_change, failure, overloaded
 from wording import ends_with, says, starts_with
 
 from scalemodel.cli import main
@@ -29,18 +29,18 @@ def test_the_shop_misses_its_targets_with_a_zone_down(shop):
     """3 nodes do 1,608 reviews/s, two of them 1,072, and the peak is 1,200."""
     assert not shop.holds
     assert failure(shop) == overloaded("reviews", "a node lost", 1200 / 1072)
-    assert shop.change == {"services.reviews.nodes": 5, "services.mailer.nodes": 5}
-    assert "p99 of GET /product ≤ 100 ms" in [row[0].text for row in shop.rows]
+    assert advised_change(shop) == {"services.reviews.nodes": 5, "services.mailer.nodes": 5}
+    assert "p99 of GET /product ≤ 100 ms" in [row[0].text for row in shop._table_rows]
     lines = [line for line in str(shop).splitlines() if "down" in line and not line.startswith("Fails with")]
     assert [line.count("down") for line in lines] == [2], "one table"
 
 
 def test_the_fix_meets_the_targets_and_is_minimal(shop):
-    tables = {"services": {key.split(".")[1]: {"nodes": nodes} for key, nodes in shop.change.items()}}
+    tables = {"services": {key.split(".")[1]: {"nodes": nodes} for key, nodes in advised_change(shop).items()}}
     plan = shared_plan(SHOP)
     changed = plan.with_values({f"services.{name}.nodes": each["nodes"] for name, each in tables["services"].items()})
     assert changed.evaluate().holds
-    for key, nodes in shop.change.items():  # one node fewer of any is not enough
+    for key, nodes in advised_change(shop).items():  # one node fewer of any is not enough
         assert not changed.with_values({key: nodes - 1}).evaluate().holds
 
 
@@ -55,9 +55,9 @@ def test_responses_of_the_shop():
 
 
 def test_a_continued_table_repeats_its_label_columns(shop):
-    heads = [line.split()[:3] for line in shop.details().splitlines() if line.startswith("request ")]
+    heads = [line.split()[:3] for line in shop._details().splitlines() if line.startswith("request ")]
     assert heads == [["request", "situation", "requests/s"], ["request", "situation", "p99.9"]]
-    assert says(" ".join(shop.details().split()), snapshot("POST /order peak, {} zone down {} s"), 1, "1.2")
+    assert says(" ".join(shop._details().split()), snapshot("POST /order peak, {} zone down {} s"), 1, "1.2")
 
 
 @pytest.mark.weekly
@@ -96,7 +96,7 @@ def test_the_advice_asks_for_a_speedup_if_nodes_do_not_reduce_latency():
     )
     answer = plan.evaluate()
     assert failure(answer) == ("GET /", "p99", "today", pytest.approx(0.092, rel=0.01))
-    assert says(answer.advice, snapshot("web {} times as fast"), 10)
+    assert says(answer._advice_sentences, snapshot("web {} times as fast"), 10)
     assert plan.with_values({"services.web.latency": "2 ms"}).evaluate().holds
     assert not plan.with_values({"services.web.latency": "2.5 ms"}).evaluate().holds
 
@@ -110,12 +110,12 @@ def test_more_nodes_do_not_help_calls_to_every_node():
         stores={"index": {"nodes": 3, "workers": 1, "latency": "10 ms"}},
     )
     answer = plan.evaluate()
-    assert "1.01 times the capacity" in answer.advice
-    assert answer.change == {}
+    assert "1.01 times the capacity" in answer._advice_sentences
+    assert advised_change(answer) == {}
     reads = {"requests.GET /item": {"rate": 90, "service": "index"}, "requests.GET /search.rate": 70}
     both = plan.with_values(reads).evaluate()
-    assert both.change == {"stores.index.nodes": 4}  # 70 + 90 / 4 are 92.5 of 100, and 70 + 90 / 3 are 100
-    assert plan.with_values(reads | both.change).evaluate().holds
+    assert advised_change(both) == {"stores.index.nodes": 4}  # 70 + 90 / 4 are 92.5 of 100, and 70 + 90 / 3 are 100
+    assert plan.with_values(reads | advised_change(both)).evaluate().holds
 
 
 def test_the_fix_adds_nodes_to_reduce_queueing_latency():
@@ -125,8 +125,8 @@ def test_the_fix_adds_nodes_to_reduce_queueing_latency():
         stores={"db": {"nodes": 1, "capacity": 100, "latency": "10 ms"}},
     )
     answer = plan.evaluate()
-    assert says(answer.finding, snapshot("p99 of GET / is {} ms"), 461)
-    ((key, nodes),) = answer.change.items()
+    assert says(answer._finding, snapshot("p99 of GET / is {} ms"), 461)
+    ((key, nodes),) = advised_change(answer).items()
     assert plan.with_values({key: nodes}).evaluate().holds
     assert not plan.with_values({key: nodes - 1}).evaluate().holds
 
@@ -140,8 +140,8 @@ def test_nodes_are_added_until_more_survive_a_zone_failure(now, enough):
         services={"api": {"nodes": now, "workers": 1, "latency": "10 ms", "routing": "least"}},
     )
     answer = plan.evaluate()
-    assert answer.change == {"services.api.nodes": enough}
-    assert plan.with_values(answer.change).evaluate().holds
+    assert advised_change(answer) == {"services.api.nodes": enough}
+    assert plan.with_values(advised_change(answer)).evaluate().holds
     assert not plan.with_values({"services.api.nodes": enough - 1}).evaluate().holds
     assert plan.optimize().system.parts["api"].nodes == enough
 
@@ -156,9 +156,9 @@ def test_many_components_grow_together():
         stores={name: {"nodes": 10, "workers": 1, "latency": "10 ms"} for name in names},
     )
     answer = plan.evaluate()
-    assert "p99 of GET / is 8" in answer.finding
-    assert plan.with_values(answer.change).evaluate().holds
-    assert all(nodes < 20 for nodes in answer.change.values())
+    assert "p99 of GET / is 8" in answer._finding
+    assert plan.with_values(advised_change(answer)).evaluate().holds
+    assert all(nodes < 20 for nodes in advised_change(answer).values())
 
 
 def test_a_store_has_the_same_utilisation_as_in_its_own_plan():
@@ -310,8 +310,8 @@ def test_parallel_calls_are_named_together_as_the_cause():
         services={"web": web, "a": slow, "b": slow, "c": slow | {"latency": {"constant": "10 ms"}}},
     )
     answer, found = plan.evaluate(), plan.tail_latency()
-    assert ends_with(answer.finding, snapshot("The parallel calls to a and b account for {} of this latency."), "76%")
-    assert says(answer.advice, snapshot("a and b {} times as fast"), 2)
+    assert ends_with(answer._finding, snapshot("The parallel calls to a and b account for {} of this latency."), "76%")
+    assert says(answer._advice_sentences, snapshot("a and b {} times as fast"), 2)
     assert (found.numbers["component"], found.numbers["p99"]) == ("a and b", pytest.approx(0.0792, rel=0.005))
     assert found.to_frame()["component"].tolist() == ["a and b", "c", "web", "a", "b"]
     alone = plan.with_values({"services.a.latency": "1 ms"}).tail_latency()
@@ -323,9 +323,9 @@ def test_an_outage_is_explained():
     outage = shared_plan(ROOT / "data/systems/slow_storage.toml")
     answer = outage.evaluate()
     assert failure(answer) == overloaded("push", "today", 1.21)
-    assert answer.failure.measured.resource == "threads"
-    assert answer.finding.startswith('Fails: service "push" is overloaded')
-    assert answer.change == {"services.push.nodes": 4}
+    assert answer._decision.failure.measured.resource == "threads"
+    assert answer._finding.startswith('Fails: service "push" is overloaded')
+    assert advised_change(answer) == {"services.push.nodes": 4}
     assert outage.with_values({"stores.storage.latency": "60 ms"}).evaluate().holds
 
 
@@ -341,9 +341,11 @@ def test_a_caller_is_the_busiest_by_its_own_work_but_not_by_waiting(threads, web
         },
         targets={"utilisation": "70%"},
     ).evaluate()
-    (in_table,) = (check for check in answer.shown if check.binding and check.target.metric.name == "utilisation")
+    (in_table,) = (
+        check for check in answer._decision.shown_checks if check.binding and check.target.metric.name == "utilisation"
+    )
     assert (in_table.target.subject, in_table.value) == (busiest, pytest.approx({"web": 1.8, "api": 1.2}[busiest]))
-    assert f'service "{busiest}" is overloaded' in answer.finding
+    assert f'service "{busiest}" is overloaded' in answer._finding
 
 
 def test_the_summary_of_the_best_design_is_no_warning():
@@ -421,7 +423,7 @@ def test_a_store_grows_by_its_shards_or_zones(store, step):
         services={"web": {"nodes": 30, "capacity": 2_000, "latency": "5 ms"}},
         stores={"db": store | {"capacity": 3_000}},
     )
-    ((key, nodes),) = plan.evaluate().change.items()
+    ((key, nodes),) = advised_change(plan.evaluate()).items()
     assert (nodes - store["nodes"]) % step == 0
     assert plan.with_values({key: nodes}).evaluate().holds
     assert not plan.with_values({key: nodes - step}).evaluate().holds
@@ -437,10 +439,10 @@ def test_a_system_that_costs_too_much():
     )
     answer = plan.evaluate()
     assert failure(answer) == ("", "cost", "today", 18_000)
-    assert (answer.change, answer.fix.model.cost) == ({"services.web.nodes": 3}, 9_000)
-    assert plan.with_values(answer.change).evaluate().holds
+    assert (advised_change(answer), answer._decision.fix.model.cost) == ({"services.web.nodes": 3}, 9_000)
+    assert plan.with_values(advised_change(answer)).evaluate().holds
     cheap = plan.with_values({"targets.cost": 5_000})
-    assert (cheap.evaluate().change, cheap.evaluate().search.over_budget.model.cost) == ({}, 9_000)
+    assert (advised_change(cheap.evaluate()), cheap.evaluate()._decision.search.over_budget.model.cost) == ({}, 9_000)
     assert ends_with(
         cheap.explore().title, snapshot("{} nodes (now {}) are enough to meet all targets except the cost"), 3, 6
     )
@@ -483,9 +485,9 @@ def test_overloaded_workers_are_blamed_before_exhausted_threads():
     )
     answer = plan.evaluate()
     assert failure(answer) == overloaded("db", "today", 4 / 3)
-    assert answer.failure.measured.resource == ""
-    assert answer.change == {"stores.db.zones": 3, "stores.db.nodes": 3}
-    assert plan.with_values(answer.change).evaluate().holds
+    assert answer._decision.failure.measured.resource == ""
+    assert advised_change(answer) == {"stores.db.zones": 3, "stores.db.nodes": 3}
+    assert plan.with_values(advised_change(answer)).evaluate().holds
 
 
 @pytest.mark.slow
@@ -508,8 +510,8 @@ def test_the_advice_covers_all_components_if_one_store_needs_faster_nodes():
     )
     answer = plan.evaluate()
     assert failure(answer) == overloaded("seats", "today", 1.25)
-    assert answer.change == {}
+    assert advised_change(answer) == {}
     for part in ("6 nodes for seats", "5 nodes for shop", "catalog: use nodes with 1.6 times the capacity"):
-        assert part in answer.advice
+        assert part in answer._advice_sentences
     fixed = {"stores.seats.nodes": 6, "services.shop.nodes": 5, "stores.catalog.capacity": 1_600}
     assert plan.with_values(fixed).evaluate().holds

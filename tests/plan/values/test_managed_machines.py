@@ -110,7 +110,7 @@ def test_a_class_that_is_not_offered_works_with_a_warning():
     evaluation = plan("aurora", "c6g.4xlarge").evaluate()
     assert evaluation.holds
     assert says(text_of(evaluation), snapshot("c6g.4xlarge, is not a known class of Amazon Aurora"))
-    assert "unverified estimate" in " ".join(evaluation.to_know)
+    assert "unverified estimate" in " ".join(evaluation._note_texts)
 
 
 def test_a_class_under_the_self_managed_store_names_the_product():
@@ -151,7 +151,7 @@ def test_a_product_without_reservations_is_priced_on_demand(system, name):
     reserved = plan(system, name, nodes=3)
     assert reserved.design.price == reserved.with_values({"cluster.pricing": "on-demand"}).design.price
     assert reserved.design.node.price_kind == "on demand"
-    assert f"has no reserved nodes, so {name} is priced on demand" in " ".join(reserved.evaluate().to_know)
+    assert f"has no reserved nodes, so {name} is priced on demand" in " ".join(reserved.evaluate()._note_texts)
 
 
 def test_a_family_is_one_row():
@@ -193,9 +193,9 @@ def test_a_burstable_machine_is_judged_by_its_mean_load(peak):
     evaluation = database.evaluate()
     used = evaluation.model.under(200 * peak).resources
     assert (used["CPU"], used["CPU credits"]) == pytest.approx((0.1 * peak, 0.5))
-    assert evaluation.planned.max_load(evaluation.planned.target("utilisation"), evaluation.planned.demand.at_peak) == (
-        pytest.approx(peak * 0.7 / max(0.5, 0.1 * peak))
-    )
+    assert evaluation._decision.planned.max_load(
+        evaluation._decision.planned.target("utilisation"), evaluation._decision.planned.demand.at_peak
+    ) == (pytest.approx(peak * 0.7 / max(0.5, 0.1 * peak)))
     assert not database.with_values({"workload.rate": 300}).evaluate().holds
 
 
@@ -222,7 +222,7 @@ def test_redis_may_use_the_credits_of_both_cores():
 def test_aurora_gets_a_larger_writer():
     aurora = plan("aurora", "db.r6g.2xlarge", rate=20_000, reads=0.4, objects=2e9, size="500 B", alpha=0.7)
     evaluation = aurora.with_values({"targets.tolerate": "zone"}).evaluate()
-    assert evaluation.fix.change["cluster.machine"] == "db.r6g.4xlarge"
+    assert evaluation._decision.fix.change["cluster.machine"] == "db.r6g.4xlarge"
     assert says(text_of(evaluation), snapshot("the writer handles every write"))
 
 
@@ -230,7 +230,7 @@ def test_aurora_gets_a_larger_writer():
 def test_rds_stays_on_volumes_and_names_the_link_as_the_limit():
     evaluation = plan("rds", "m6g.xlarge", rate=1500, peak=3, objects=2e8, disk="400 GB", iops=12_000).evaluate()
     assert says(text_of(evaluation), snapshot("link of {} IOPS, not the volume of {}"), "6,000", "12,000")
-    node = evaluation.fix.model.design.node
+    node = evaluation._decision.fix.model.design.node
     assert node.on_volume
     assert node.machine.offered
 

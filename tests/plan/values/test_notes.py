@@ -42,13 +42,13 @@ def test_public_notes_are_strings():
     plan = small_plan()
     evaluation = plan.evaluate()
     assert evaluation.notes == tuple(plan.notes)
-    assert {type(note) for note in (*plan.notes, *evaluation.to_know, *evaluation.resource_notes)} == {str}
+    assert {type(note) for note in (*plan.notes, *evaluation._note_texts, *evaluation._resource_notes)} == {str}
     assert notes_behind(pickle.loads(pickle.dumps(plan.notes))) == notes_behind(plan.notes)
 
 
 def test_a_note_of_the_caller_is_shown_in_full():
     evaluation = replace(small_plan().evaluate(), notes=("Ask the vendor.",))
-    assert "Ask the vendor." in evaluation.to_know
+    assert "Ask the vendor." in evaluation._note_texts
     assert "Ask the vendor." in str(evaluation).splitlines()
 
 

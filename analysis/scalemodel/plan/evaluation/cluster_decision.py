@@ -4,9 +4,13 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import cached_property
 
+from ..._planner.checks import Check
 from ..._planner.fix import Fix, confirmed
 from ..._planner.moves import Move, MoveChoice
+from ..cluster_model.checks.situations import ClusterSituation
+from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
+from ..cluster_model.state.state import State
 from ..cluster_model.state.uncertain_defaults import Stated, Variation
 from .decision import Decision
 from .estimates.cluster_variations import cluster_variations, smaller_cluster
@@ -14,6 +18,43 @@ from .estimates.cluster_variations import cluster_variations, smaller_cluster
 
 class ClusterDecision(Decision[ClusterModel]):
     """The figures of a cluster's evaluation."""
+
+    @property
+    def has_targets(self) -> bool:
+        """Whether the plan states any target."""
+        return bool(self.planned.stated_targets.given or self.planned.stated_targets.tolerated)
+
+    @cached_property
+    def shown_checks(self) -> list[Check]:
+        """The checks of the stated targets, and of the implicit targets that are worth showing."""
+        shown = []
+        for name in self.planned.limits.given:
+            target_checks = [check for check in self.checks if check.target.metric.name == name]
+            if getattr(self.planned.stated_targets, name) is None:
+                target_checks = [check for check in target_checks if check.value is not None]
+            if name == "pool":  # the utilisation includes the pool
+                continue
+            is_unstated = name == "connections" and not self.planned.design.connections.is_described
+            if is_unstated and not any(check.missed for check in target_checks):
+                continue
+            if name == "without_quorum" and not any(check.missed for check in target_checks):
+                target_checks = [check for check in target_checks if check.met is False]
+            shown += target_checks
+        return shown
+
+    @cached_property
+    def states(self) -> dict[ClusterSituation, State]:
+        """The state of the cluster in each situation."""
+        workload = self.planned.workload
+        situations = self.planned.demand.situations
+        return {ClusterSituation.under(workload, situation): self.planned.state(situation) for situation in situations}
+
+    @property
+    def advised_design(self) -> Design | None:
+        """The design after `fix`, or that of a plan that holds without one. None if no change meets all targets."""
+        if self.fix is not None:
+            return self.fix.model.design
+        return self.planned.design if self.holds else None
 
     @property
     def _may_shrink(self) -> bool:

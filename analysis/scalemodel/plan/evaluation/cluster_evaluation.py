@@ -1,6 +1,5 @@
 """The evaluation of one cluster: the verdict, and every number of the cluster."""
 
-from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
@@ -8,18 +7,17 @@ from typing import TYPE_CHECKING, Any
 from ..._base.lazy import Axes, pd
 from ..._base.terminal import wrap
 from ..._planner import situations as planner
-from ..._planner.checks import Check, Target, first_failure, missed_checks
+from ..._planner.checks import first_failure, missed_checks
 from ..._planner.fix import Rebuild
 from ...display import format_count
 from ...stores import store_of
 from ..cluster_model.checks.explanation import Explanation, explain
 from ..cluster_model.checks.measurements import TOLERATE_TARGET
-from ..cluster_model.checks.situations import ClusterSituation, cannot_lose
+from ..cluster_model.checks.situations import cannot_lose
 from ..cluster_model.checks.targets import Targets
-from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.sizes import size_text
-from ..cluster_model.state.state import Model, State
+from ..cluster_model.state.state import Model
 from ..cluster_model.state.uncertain_defaults import Stated
 from ..cluster_model.wording.calibration_notes import calibrated_cluster
 from ..cluster_model.wording.figures import ReportedValue, numbers, numbers_text
@@ -43,40 +41,12 @@ from .display.resource_use import ResourceUse, cluster_uses
 from .display.wording import change_text
 from .estimates.confidence import placement_note
 from .estimates.estimate_wording import estimate_sentence
+from .json_fields import finite
 from .options import has_changes
-from .verdict import Verdict, finite
+from .verdict import Verdict
 
 if TYPE_CHECKING:
     from .scenarios.odds import Odds
-
-
-@dataclass(frozen=True)
-class Advice:
-    """The recommended change of a cluster.
-
-    Attributes
-    ----------
-    words : str
-    design : Design, optional
-        The changed design, or None if no change meets all targets.
-    change : mapping
-        Plan keys with their new values. Empty if nothing needs to change.
-    by_nodes : bool
-        Whether changing the node count is enough to meet the missed targets.
-    """
-
-    words: str
-    design: Design | None = field(default=None, repr=False)
-    change: Mapping[str, Any] = field(default_factory=dict)
-    by_nodes: bool = False
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return the change as JSON-compatible values."""
-        nodes, replicas = (None, None) if self.design is None else (self.design.nodes, self.design.replicas)
-        return {"nodes": nodes, "replicas": replicas, "change": dict(self.change)}
-
-    def __str__(self) -> str:
-        return self.words
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -92,7 +62,7 @@ class Evaluation(Verdict[ClusterModel]):
         The title of the plan.
     model : Model
         The design under its workload. ``model.under(rate)`` has the figures at any other load.
-    asked : Targets
+    targets : Targets
         The targets that the plan states.
     assumed : tuple of Assumption
         The defaults used, each with its source.
@@ -111,7 +81,7 @@ class Evaluation(Verdict[ClusterModel]):
 
     name: str
     model: Model = field(repr=False)
-    asked: Targets = field(repr=False)
+    targets: Targets = field(repr=False)
     assumed: tuple[Assumption, ...] = field(default=(), repr=False)
     notes: tuple[str, ...] = field(default=(), repr=False)
     scenarios: "Odds | None" = field(default=None, repr=False)
@@ -127,20 +97,20 @@ class Evaluation(Verdict[ClusterModel]):
     _documented_names = ("explain",)
 
     @cached_property
-    def planned(self) -> ClusterModel:
+    def _planned(self) -> ClusterModel:
         """The cluster behind the planner's interface."""
-        return ClusterModel(self.model, self.asked)
+        return ClusterModel(self.model, self.targets)
 
     @cached_property
-    def words(self) -> ClusterWording:
+    def _words(self) -> ClusterWording:
         """The clauses about the cluster."""
-        return ClusterWording(self.planned, self._rebuild)
+        return ClusterWording(self._planned, self._rebuild)
 
     @cached_property
     def _decision(self) -> ClusterDecision:
         return ClusterDecision(
-            planned=self.planned,
-            words=self.words,
+            planned=self._planned,
+            words=self._words,
             rebuild=self._rebuild,
             timeline=self._timeline,
             stated=self._stated,
@@ -151,50 +121,20 @@ class Evaluation(Verdict[ClusterModel]):
             machines=self._machines,
         )
 
-    @property
-    def has_targets(self) -> bool:
-        """Whether the plan states any target."""
-        return bool(self.asked.given or self.asked.tolerated)
-
-    @cached_property
-    def shown(self) -> list[Check]:
-        """The checks of the stated targets, and of the implicit targets that are worth showing."""
-        shown = []
-        for name in self.planned.limits.given:
-            target_checks = [check for check in self.checks if check.target.metric.name == name]
-            if getattr(self.asked, name) is None:
-                target_checks = [check for check in target_checks if check.value is not None]
-            if name == "pool":  # the utilisation includes the pool
-                continue
-            is_unstated = name == "connections" and not self.planned.design.connections.is_described
-            if is_unstated and not any(check.missed for check in target_checks):
-                continue
-            if name == "without_quorum" and not any(check.missed for check in target_checks):
-                target_checks = [check for check in target_checks if check.met is False]
-            shown += target_checks
-        return shown
-
-    def loads(self, situation: planner.Situation) -> dict[str, str]:
+    def _load_texts(self, situation: planner.Situation) -> dict[str, str]:
         """Write the load of a situation, by its unit."""
         unit = "messages/s, in + out" if self.model.design.placing.sequential else "requests/s"
-        return {unit: format_count(self.planned.state(situation).rate)}
-
-    def identifier(self, target: Target) -> str:
-        """Return the key of a target."""
-        return target.metric.name
-
-    @cached_property
-    def states(self) -> dict[ClusterSituation, State]:
-        """The state of the cluster in each situation."""
-        workload = self.model.workload
-        situations = self.planned.demand.situations
-        return {ClusterSituation.under(workload, situation): self.planned.state(situation) for situation in situations}
+        return {unit: format_count(self._planned.state(situation).rate)}
 
     @property
-    def broken(self) -> list[str]:
+    def _missed_lines(self) -> list[str]:
         """One line for each missed target, with its values."""
-        cannot_tolerate = any(check.target == TOLERATE_TARGET for check in self.missed)
-        return [cannot_lose(self.model.design, self.asked), *super().broken] if cannot_tolerate else super().broken
+        cannot_tolerate = any(check.target == TOLERATE_TARGET for check in self._decision.missed)
+        return (
+            [cannot_lose(self.model.design, self.targets), *super()._missed_lines]
+            if cannot_tolerate
+            else super()._missed_lines
+        )
 
     @property
     def _later_dead_end(self) -> str:
@@ -204,28 +144,18 @@ class Evaluation(Verdict[ClusterModel]):
 
     @property
     def _advice_if_met(self) -> list[str]:
-        if self.fix is None:
+        decision = self._decision
+        if decision.fix is None:
             return []
-        period = self._decision.period(self._decision.horizon)
+        period = decision.period(decision.horizon)
         head = f"Enough for {period} of growth" if period else "Enough for this load"
-        return [change_text(self.words, head, self.fix, self.cost)]
+        return [change_text(self._words, head, decision.fix, self.cost)]
 
     @cached_property
-    def change(self) -> Advice:
-        """The `fix` as a design and as plan keys."""
-        sized_fix = self.fix or self.search.over_budget
-        by_nodes = not self.holds and sized_fix is not None and sized_fix.only_resizes
-        if self.fix is None:
-            return Advice(
-                words=self.advice, design=self.model.design if self.holds else None, change={}, by_nodes=by_nodes
-            )
-        return Advice(words=self.advice, design=self.fix.model.design, change=self.fix.change, by_nodes=by_nodes)
-
-    @cached_property
-    def chance(self) -> str:
+    def _chance_text(self) -> str:
         """A note on how the recommendation depends on the placement of hot keys. Empty if it does not."""
         fix = self._decision.recommended_fix
-        return placement_note(self.model.design if fix is None else fix.model.design, self.model.workload, self.asked)
+        return placement_note(self.model.design if fix is None else fix.model.design, self.model.workload, self.targets)
 
     @property
     def availability(self) -> float | None:
@@ -237,20 +167,9 @@ class Evaluation(Verdict[ClusterModel]):
         unavailability = self.model.yearly_unavailability
         return None if unavailability is None else 1 - unavailability
 
-    @property
-    def promises(self) -> "pd.DataFrame":
-        """One row for each target and situation in which it applies, in base units."""
-        rows = [vars(cell) for cell in self.cells if cell.promised]
-        return pd.DataFrame(rows, columns=["promise", "situation", "asked", "got", "kept"])
-
-    @property
-    def situations(self) -> "pd.DataFrame":
-        """One row per situation: the request rate, utilisation and latencies."""
-        return pd.DataFrame(self._situations())
-
     def _situations(self) -> list[dict[str, Any]]:
         rows = []
-        for situation, state in self.states.items():
+        for situation, state in self._decision.states.items():
             row: dict[str, Any] = {"situation": situation.name, "load": situation.rate}
             row["busiest_utilisation"] = state.utilisation.median
             for side in ("read", "write"):
@@ -259,12 +178,12 @@ class Evaluation(Verdict[ClusterModel]):
             rows.append(row)
         return rows
 
-    def explain(self, promise: str, situation: str | None = None) -> Explanation:
+    def explain(self, target: str, situation: str | None = None) -> Explanation:
         """Return the breakdown of a value into its causes.
 
         Parameters
         ----------
-        promise : str
+        target : str
             The name of a target, such as ``"read_p99"``, ``"utilisation"`` or ``"availability"``. The plan need not
             state that target. Only latencies, the utilisation and the availability are broken down. Any other target
             has a single row.
@@ -281,15 +200,17 @@ class Evaluation(Verdict[ClusterModel]):
             the columns ``cause``, ``value`` (with this cause and all earlier ones) and ``adds`` (the change from the
             previous row). Latencies are in seconds, and utilisation and availability are fractions.
         """
-        misses = [check for check in self.missed if check.target.metric.name == promise and check.met is not None]
+        misses = [
+            check for check in self._decision.missed if check.target.metric.name == target and check.met is not None
+        ]
         if situation is None and misses:
             situation = max(misses, key=lambda check: check.used).situation.name
-        return explain(self.states, self.planned.limits, promise, situation)
+        return explain(self._decision.states, self._planned.limits, target, situation)
 
     @cached_property
-    def numbers(self) -> tuple[ReportedValue, ...]:
+    def _numbers(self) -> tuple[ReportedValue, ...]:
         """All figures of the design, by subject."""
-        return tuple(numbers(self.model, self.states))
+        return tuple(numbers(self.model, self._decision.states))
 
     def to_frame(self) -> "pd.DataFrame":
         """Return the healthy cluster's figures; `checks.to_frame()` has each target in each situation.
@@ -307,7 +228,7 @@ class Evaluation(Verdict[ClusterModel]):
             - ``note``: the condition under which the figure applies, such as ``"at peak"``.
             - ``currency``: the currency of a cost, if it is known. Otherwise, it is empty.
         """
-        return pd.DataFrame([number._asdict() for number in self.numbers])
+        return pd.DataFrame([number._asdict() for number in self._numbers])
 
     def to_dict(self) -> dict[str, Any]:
         """Return the evaluation as JSON-compatible values. Unknown and infinite values are None.
@@ -317,22 +238,24 @@ class Evaluation(Verdict[ClusterModel]):
         """
         answer = super().to_dict()
         notes = [*self._caveats.design_warnings, *self._caveats.notes(), *self._caveats.retry_risks]
+        design = self._decision.advised_design
+        size = {"nodes": design and design.nodes, "replicas": design and design.replicas}
         return answer | {
-            "advice": self.change.to_dict() | answer["advice"],
+            "advice": size | answer["advice"],
             "situations": [{name: finite(value) for name, value in row.items()} for row in self._situations()],
             "resources": self.resources.to_rows(),
             "warnings": texts_of(of_kind(notes, *WARNING_KINDS)),
             "unchecked_resources": list(self.model.unchecked),
             "numbers": [
                 {"subject": number.subject, "name": number.name, "value": finite(number.value), "unit": number.unit}
-                for number in self.numbers
+                for number in self._numbers
             ],
         }
 
-    def details(self) -> str:
+    def _details(self) -> str:
         """Return all figures and the defaults used, as text."""
         lines = ["\n\n".join(filter(None, [str(self.resources), self._cost_table]))]
-        for subject, rows in numbers_text(self.numbers, self.model.design).items():
+        for subject, rows in numbers_text(self._numbers, self.model.design).items():
             width = max(len(label) for label, _ in rows)
             lines += ["", f"{subject.capitalize()}:"]
             lines += [wrap(value, f"  {label:{width}}  ", " " * (width + 4)) for label, value in rows]
@@ -351,10 +274,10 @@ class Evaluation(Verdict[ClusterModel]):
         ax : Axes, optional
             The matplotlib axes to draw on. By default, a new figure is created.
         """
-        return overview(self.title, self.rows, ax)
+        return overview(self.title, self._table_rows, ax)
 
     @property
-    def to_know(self) -> list[str]:
+    def _note_texts(self) -> list[str]:
         """Notes on the confidence of the verdict and on the defaults that decide it."""
         return texts_of(self._caveats.with_result(self._result_notes))
 
@@ -366,12 +289,14 @@ class Evaluation(Verdict[ClusterModel]):
     @property
     def _result_notes(self) -> list[Note]:
         design = self.model.design
-        caches = design.cache, *(fix.model.design.cache for fix in self.search.options)
+        caches = design.cache, *(fix.model.design.cache for fix in self._decision.search.options)
         notes = [hit_ratio_note(design, self.model.workload, *caches)]
-        notes.append(Note(self.chance, "other" if has_changes(self.options) else "risk"))  # the table has the chance
+        notes.append(
+            Note(self._chance_text, "other" if has_changes(self.options) else "risk")
+        )  # the table has the chance
         miss = self._decision.largest_miss
         if miss is None or miss.target.metric.name != "disk":  # else the finding explains the disk
-            notes.append(Note(rebuild_note(self.planned)))
+            notes.append(Note(rebuild_note(self._planned)))
         return notes
 
     @property
@@ -389,7 +314,7 @@ class Evaluation(Verdict[ClusterModel]):
         return size if store.name == "custom" else f"{name}, {size}"
 
     @cached_property
-    def resource_notes(self) -> tuple[str, ...]:
+    def _resource_notes(self) -> tuple[str, ...]:
         """Notes on unchecked resources, and on the defaults and prices that affect the verdict."""
         unchecked = unchecked_note({"": self.model}).text
         price = node_price_note(self.model.design.node)
@@ -403,4 +328,4 @@ class Evaluation(Verdict[ClusterModel]):
         ``utilisation``, which is a fraction and exceeds 1 in an overload. A resource that cannot be checked has no
         row. `resources.title` names the bottleneck, and `resources.plot()` draws a bar for each resource.
         """
-        return ResourceUse(tuple(cluster_uses("cluster", self.planned)))
+        return ResourceUse(tuple(cluster_uses("cluster", self._planned)))

@@ -40,7 +40,7 @@ def cost_with_scope(cost: float | None, evaluation: Evaluation | None) -> str:
     """Write the cost of a design, and what it leaves out: "$32,800/year for the nodes"."""
     text = amount(cost, evaluation)
     text = f"{text} for the nodes" if text and of_nodes_only(evaluation) else text
-    is_assumed = text and evaluation is not None and evaluation.bill.has_assumed_price
+    is_assumed = text and evaluation is not None and evaluation._decision.bill.has_assumed_price
     return f"{text} ({ASSUMED_PRICE_REMARK})" if is_assumed else text
 
 
@@ -89,7 +89,7 @@ def cost_scope_note(evaluation: object) -> str:
         nodes = "nodes" if basis == STATED_PRICE else f"nodes ({basis})"
     if evaluation.model.workload.object_size is None:
         return f"Costs include only {nodes}. Set workload.object_bytes to add storage, caches and network traffic."
-    if not design.traffic_prices or "traffic" in evaluation.bill.unpriced:
+    if not design.traffic_prices or "traffic" in evaluation._decision.bill.unpriced:
         return f"Costs include {nodes}, storage and caches, but no network traffic."
     return f"Costs include {nodes}, storage, caches, and traffic between zones and regions."
 

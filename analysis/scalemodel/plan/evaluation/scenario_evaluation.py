@@ -26,8 +26,8 @@ class ScenarioEvaluation(Evaluation):
     @cached_property
     def _decision(self) -> ScenarioDecision:
         return ScenarioDecision(
-            planned=self.planned,
-            words=self.words,
+            planned=self._planned,
+            words=self._words,
             rebuild=self._rebuild,
             timeline=self._timeline,
             stated=self._stated,
@@ -42,27 +42,28 @@ class ScenarioEvaluation(Evaluation):
         )
 
     @cached_property
-    def finding(self) -> str:
+    def _finding(self) -> str:
         """The share of the scenarios in which all targets are met, and what fails with the medians."""
-        digits = 3 if abs(self.scenarios.kept - self._decision.confidence) < 0.01 else 2
+        decision = self._decision
+        digits = 3 if abs(self.scenarios.kept - decision.confidence) < 0.01 else 2
         met_clause = f"All targets are met in {format_share(self.scenarios.kept, digits)} of the scenarios"
         if self.holds:
             return joined(
-                f"{met_clause}.", "" if self.outlook is None or not self.outlook.grows else summary(self.outlook)
+                f"{met_clause}.",
+                "" if decision.outlook is None or not decision.outlook.grows else summary(decision.outlook),
             )
-        if self._decision.is_only_overdue:
-            return super().finding
-        miss = self._decision.largest_miss
-        median_failure_text = self.words.failure(miss) if miss else ""
-        return joined(
-            median_failure_text, f"{met_clause}, but the plan requires {format_share(self._decision.confidence)}."
-        )
+        if decision.is_only_overdue:
+            return super()._finding
+        miss = decision.largest_miss
+        median_failure_text = self._words.failure(miss) if miss else ""
+        return joined(median_failure_text, f"{met_clause}, but the plan requires {format_share(decision.confidence)}.")
 
     @cached_property
     def _advice(self) -> list[str]:
-        confidence = format_share(self._decision.confidence)
-        if self.fix is None and self.search.over_budget is None:
+        decision = self._decision
+        confidence = format_share(decision.confidence)
+        if decision.fix is None and decision.search.over_budget is None:
             return [] if self.holds else [f"No number of nodes is enough in {confidence} of the scenarios."]
         head = f"Enough in {confidence} of the scenarios" if self.holds else ""
-        paragraphs = fix_paragraphs(self.words, self.planned, self.search, head)
-        return [joined(*paragraphs, horizon_text(self.search, self._decision.period(self._decision.horizon)))]
+        paragraphs = fix_paragraphs(self._words, self._planned, decision.search, head)
+        return [joined(*paragraphs, horizon_text(decision.search, decision.period(decision.horizon)))]

@@ -2,15 +2,19 @@
 
 from collections.abc import Iterable
 from dataclasses import replace
-from functools import partial
+from functools import cached_property, partial
 from typing import Any
 
+from ..._planner.checks import COST, Check
 from ..._planner.fix import Fix, Rebuild, Search
 from ..._planner.interface import Change
 from ..._planner.moves import MoveChoice
+from ..._planner.situations import MEAN
 from ...services.components import Corrections
 from ..cluster_model.state.uncertain_defaults import Stated, Variation
 from ..system_model.confirmation import confirm, with_corrections
+from ..system_model.connections import is_described
+from ..system_model.measurements import CONNECTIONS, UTILISATION
 from ..system_model.model import SystemModel
 from .decision import Decision
 from .estimates.system_variations import smaller_systems, system_variations
@@ -30,6 +34,39 @@ def _rebuilt(rebuild: Rebuild[SystemModel], corrections: Corrections, change: Ch
 
 class SystemDecision(Decision[SystemModel]):
     """The figures of a system's evaluation."""
+
+    plan_wide_situation = MEAN
+
+    @property
+    def has_targets(self) -> bool:
+        """Whether the plan states any target."""
+        has_stated_limit = any(target.limit is not None and not target.implicit for target in self.planned.targets)
+        return has_stated_limit or self.planned.system.cost is not None or bool(self.planned.demand.tolerated)
+
+    @cached_property
+    def shown_checks(self) -> list[Check]:
+        """The checks of the requests and queues, then those of the busiest component, of the stores and of the cost."""
+        system = self.planned.system
+        busiest = {situation: self.planned.busiest(situation) for situation in self.planned.demand.situations}
+        for collapse in system._corrections.collapses:
+            collapsed = (situation for situation in busiest if self.planned.collapses(collapse.component, situation))
+            busiest |= dict.fromkeys(collapsed, collapse.component)
+        request_checks = list[Check]()
+        component_checks = list[Check]()
+        other_checks = list[Check]()
+        for check in self.checks:
+            target = check.target
+            if target.metric == UTILISATION:
+                if target.subject == busiest[check.situation]:
+                    component_checks.append(check)
+            elif target.metric != COST and not target.implicit:
+                request_checks.append(check)
+            elif target.metric == CONNECTIONS and not is_described(system, system.parts[target.subject]):
+                other_checks += [check] if any(other.target == target for other in self.missed) else []
+            elif check.value is not None:
+                other_checks.append(check)
+        component_checks.sort(key=lambda check: self.planned.demand.situations.index(check.situation))
+        return [*request_checks, *component_checks, *other_checks]
 
     def simulated(self, model: SystemModel) -> SystemModel:
         """Return a design of this plan with the corrections that its simulation finds."""

@@ -6,9 +6,9 @@ from functools import cached_property
 from typing import Any, ClassVar
 
 from ..._base.lazy import Axes, pd
-from ..._planner.checks import COST, Check, Target
+from ..._planner.checks import Target
 from ..._planner.fix import Rebuild
-from ..._planner.situations import MEAN, Situation
+from ..._planner.situations import Situation
 from ...display import format_count
 from ...services.components import Request, System
 from ...services.regions import region_name
@@ -24,9 +24,8 @@ from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
 from ..file.tables.timeline import Timeline
 from ..system_model.confirmation import Confirmation, confirm, with_corrections
-from ..system_model.connections import is_described
 from ..system_model.figures import time_text, utilisation_text
-from ..system_model.measurements import CONNECTIONS, LATENCIES, PERCENTILES, TIMES, UTILISATION
+from ..system_model.measurements import CONNECTIONS, LATENCIES, PERCENTILES
 from ..system_model.model import SystemModel
 from ..system_model.notes import resources_of, storage_checks
 from ..system_model.sizes import changed_sizes
@@ -38,9 +37,10 @@ from .decision import Decision
 from .display.call_graph import draw
 from .display.resource_use import ResourceUse, Use
 from .display.table import TableEntry, text_of
+from .json_fields import finite
 from .system_caveats import SystemCaveats
 from .system_decision import SystemDecision, corrected_rebuild
-from .verdict import Verdict, finite
+from .verdict import Verdict
 
 Row = dict[str, Any]
 
@@ -83,8 +83,7 @@ class SystemEvaluation(Verdict[SystemModel]):
     _origin: Caveats[Any] | None = field(default=None, repr=False, kw_only=True)
     _is_simulated: bool = field(default=True, repr=False, kw_only=True)
 
-    situations_across = True
-    _plan_wide_situation = MEAN
+    _situations_across = True
     _documented_names: ClassVar[tuple[str, ...]] = ("requests", "components")
 
     @property
@@ -93,7 +92,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         return self.system.title
 
     @cached_property
-    def planned(self) -> SystemModel:
+    def _planned(self) -> SystemModel:
         """The system behind the planner's interface, with the corrections of a simulation that refutes its pass."""
         return with_corrections(self._modelled, self._confirmation.corrections)
 
@@ -107,15 +106,15 @@ class SystemEvaluation(Verdict[SystemModel]):
         return confirm(self._modelled) if is_simulated else Confirmation(self.system._corrections)
 
     @cached_property
-    def words(self) -> SystemWording:
+    def _words(self) -> SystemWording:
         """The clauses about the system."""
-        return SystemWording(self.planned)
+        return SystemWording(self._planned)
 
     @cached_property
     def _decision(self) -> SystemDecision:
         return SystemDecision(
-            planned=self.planned,
-            words=self.words,
+            planned=self._planned,
+            words=self._words,
             rebuild=corrected_rebuild(self._rebuild, self._confirmation.corrections),
             timeline=self._timeline,
             stated=self._stated,
@@ -124,37 +123,7 @@ class SystemEvaluation(Verdict[SystemModel]):
             calibrated=self._observed,
         )
 
-    @property
-    def has_targets(self) -> bool:
-        """Whether the plan states any target."""
-        has_stated_limit = any(target.limit is not None and not target.implicit for target in self.planned.targets)
-        return has_stated_limit or self.system.cost is not None or bool(self.planned.demand.tolerated)
-
-    @cached_property
-    def shown(self) -> list[Check]:
-        """The checks of the requests and queues, then those of the busiest component, of the stores and of the cost."""
-        busiest = {situation: self.planned.busiest(situation) for situation in self.planned.demand.situations}
-        for collapse in self.planned.system._corrections.collapses:
-            collapsed = (situation for situation in busiest if self.planned.collapses(collapse.component, situation))
-            busiest |= dict.fromkeys(collapsed, collapse.component)
-        request_checks = list[Check]()
-        component_checks = list[Check]()
-        other_checks = list[Check]()
-        for check in self.checks:
-            target = check.target
-            if target.metric == UTILISATION:
-                if target.subject == busiest[check.situation]:
-                    component_checks.append(check)
-            elif target.metric != COST and not target.implicit:
-                request_checks.append(check)
-            elif target.metric == CONNECTIONS and not is_described(self.system, self.system.parts[target.subject]):
-                other_checks += [check] if any(other.target == target for other in self.missed) else []
-            elif check.value is not None:
-                other_checks.append(check)
-        component_checks.sort(key=lambda check: self.planned.demand.situations.index(check.situation))
-        return [*request_checks, *component_checks, *other_checks]
-
-    def loads(self, situation: Situation) -> dict[str, str]:
+    def _load_texts(self, situation: Situation) -> dict[str, str]:
         """Write the load of a situation, by its unit."""
         users = sum(users_at(request, situation.load)[0] for request in self.system.requests if request.users)
         rate_column = {"requests/s": format_count(self._load(situation))}
@@ -164,29 +133,18 @@ class SystemEvaluation(Verdict[SystemModel]):
             else rate_column
         )
 
-    def identifier(self, target: Target) -> str:
-        """Return the identifier of a target: "GET /product p99"."""
-        if target.metric == UTILISATION:
-            return UTILISATION.name
-        return joined(target.subject, TIMES.get(target.metric, target.metric.name))
-
-    @property
-    def change(self) -> dict[str, Any]:
-        """The fix as plan keys: ``{"services.reviews.nodes": 5, "queues.events.partitions": 96}``."""
-        return {} if self.fix is None else dict(self.fix.change)
-
     @property
     def _met_sentence(self) -> str:
-        if self.system.cost is None or not self.planned.unpriced:
+        if self.system.cost is None or not self._planned.unpriced:
             return super()._met_sentence
-        return f"All targets met except the cost, which is unknown. Set the price of {listed(self.planned.unpriced)}."
+        return f"All targets met except the cost, which is unknown. Set the price of {listed(self._planned.unpriced)}."
 
     # ---- figures
 
     @property
     def availability(self) -> float:
         """The yearly availability of the least available type of request, as a fraction such as 0.999."""
-        model = self.planned
+        model = self._planned
         return min(model.available(request, model.at_mean(model.demand.at_peak)) for request in self.system.requests)
 
     @property
@@ -227,7 +185,7 @@ class SystemEvaluation(Verdict[SystemModel]):
     @cached_property
     def _request_states(self) -> list[tuple[Situation, Request, SystemState]]:
         return [
-            (situation, request, self.planned.state_of(request.service, situation))
+            (situation, request, self._planned.state_of(request.service, situation))
             for situation in situations(self.system)
             for request in self.system.requests
         ]
@@ -236,7 +194,7 @@ class SystemEvaluation(Verdict[SystemModel]):
     def _component_states(self) -> list[tuple[Situation, str, SystemState]]:
         names = self.system.parts
         return [
-            (situation, name, self.planned.state_of(name, situation))
+            (situation, name, self._planned.state_of(name, situation))
             for situation in situations(self.system)
             for name in names
         ]
@@ -247,14 +205,14 @@ class SystemEvaluation(Verdict[SystemModel]):
             | {"rate": state.requests[request.name]}
             | ({"users": users_at(request, situation.load)[0]} if request.users else {})
             | self._percentiles(request, situation, state.response(request.name))
-            | {"availability": self.planned.available(request, situation)}
+            | {"availability": self._planned.available(request, situation)}
             for situation, request, state in self._request_states
         ]
 
     def _percentiles(self, request: Request, situation: Situation, response: ResponseTime) -> dict[str, float]:
         """Return the percentiles of a request as its checks have them."""
         return {
-            name: self.planned.simulated_ratio(Target(metric, None, request.name), situation)
+            name: self._planned.simulated_ratio(Target(metric, None, request.name), situation)
             * response.quantile(PERCENTILES[name])
             for metric, name in LATENCIES.items()
         }
@@ -275,7 +233,7 @@ class SystemEvaluation(Verdict[SystemModel]):
 
     def _load(self, situation: Situation) -> float:
         """Return the requests per second of a situation."""
-        groups = self.planned.independent
+        groups = self._planned.independent
         return math.fsum(rate for group in groups for rate in group.state(situation).requests.values())
 
     def to_frame(self) -> "pd.DataFrame":
@@ -298,8 +256,8 @@ class SystemEvaluation(Verdict[SystemModel]):
         """
         answer = super().to_dict()
         nodes = dict[str, int]() if self.holds else None
-        if self.fix is not None:
-            sizes = changed_sizes(self.system, self.fix.model.system)
+        if self._decision.fix is not None:
+            sizes = changed_sizes(self.system, self._decision.fix.model.system)
             nodes = {name: number for name, number in sizes.items() if name in self.system.parts}
         return answer | {
             "advice": {"nodes": nodes, "replicas": None} | answer["advice"],
@@ -316,7 +274,7 @@ class SystemEvaluation(Verdict[SystemModel]):
             "resources": self.resources.to_rows(),
             "cost_by_component": {
                 name: {"cost": None if "nodes" in bill.unpriced else bill.total, **bill.to_dict()}
-                for name, bill in self.planned.bills.items()
+                for name, bill in self._planned.bills.items()
             },
             "warnings": texts_of(of_kind(self._caveats.notes(), *WARNING_KINDS)),
             "numbers": [{"subject": "system", "name": "cost", "value": self.cost, "unit": "a year"}],
@@ -333,7 +291,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         limit = self.system.utilisation or 1.0
         uses = []
         for situation, name, state in self._component_states:
-            utilisations = resources_of(self.planned, state, name)
+            utilisations = resources_of(self._planned, state, name)
             for resource, utilisation in utilisations.items():
                 uses.append(
                     Use(
@@ -346,7 +304,7 @@ class SystemEvaluation(Verdict[SystemModel]):
                         binding=True,
                     )
                 )
-            for resource, check in storage_checks(self.planned, name).items():
+            for resource, check in storage_checks(self._planned, name).items():
                 uses.append(
                     Use(
                         component=name,
@@ -362,12 +320,12 @@ class SystemEvaluation(Verdict[SystemModel]):
 
     def _busiest(self, situation: Situation) -> tuple[str, float, str]:
         """Return the busiest component, its utilisation, and the resource that this is a share of."""
-        name = self.planned.busiest(situation)
-        state = self.planned.state_of(name, situation)
+        name = self._planned.busiest(situation)
+        state = self._planned.state_of(name, situation)
         return name, state.use(name), state.used(name)
 
     @property
-    def to_know(self) -> tuple[str, ...]:
+    def _note_texts(self) -> tuple[str, ...]:
         """Notes on the assumptions and limits of the results."""
         return tuple(texts_of(self._caveats.with_result(self._result_notes)))
 
@@ -377,7 +335,7 @@ class SystemEvaluation(Verdict[SystemModel]):
 
     @property
     def _result_notes(self) -> list[Note]:
-        notes = as_notes(rebuild_note(store, name) for name, store in self.planned.stores.items())
+        notes = as_notes(rebuild_note(store, name) for name, store in self._planned.stores.items())
         if not (unconfirmed := self._confirmation.unconfirmed):
             return notes
         names = [name for name in unconfirmed if name]
@@ -392,7 +350,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         return f"a system of {counted(len(self.system.parts), 'component')}"
 
     @property
-    def all_figures(self) -> "tuple[pd.DataFrame, pd.DataFrame]":
+    def _all_figures(self) -> "tuple[pd.DataFrame, pd.DataFrame]":
         """Every request and every component in each situation that the plan names, as formatted tables."""
         requests = list[Row]()
         components = list[Row]()
@@ -401,7 +359,7 @@ class SystemEvaluation(Verdict[SystemModel]):
             row |= {"requests/s": format_count(state.requests[request.name])}
             times = self._percentile_texts(request, situation, state.response(request.name))
             requests.append(
-                row | times | {"availability": availability_text(self.planned.available(request, situation))}
+                row | times | {"availability": availability_text(self._planned.available(request, situation))}
             )
             by_region = {
                 region: self._percentile_texts(request, situation, own)
@@ -420,9 +378,9 @@ class SystemEvaluation(Verdict[SystemModel]):
             components.append(row | {"p99 lag": "" if lag is None else time_text(lag)})
         return pd.DataFrame(requests), pd.DataFrame(components)
 
-    def details(self) -> str:
+    def _details(self) -> str:
         """Return the figures of every request and component in each situation, as text."""
-        tables = ([list(frame), *frame.to_numpy().tolist()] for frame in self.all_figures)
+        tables = ([list(frame), *frame.to_numpy().tolist()] for frame in self._all_figures)
         texts = [text_of([[TableEntry(text) for text in row] for row in table], label_columns=2) for table in tables]
         figures = "\n\n".join(filter(None, [*texts, str(self.resources), self._cost_table]))
         return "\n".join([figures, *origin_lines(self._links)])
@@ -436,7 +394,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         return situations(self.system)[-1]
 
     @property
-    def tightest(self) -> str:
+    def _busiest_text(self) -> str:
         """A sentence that names the busiest component in the situation that `plot` draws."""
         situation = self._drawn_situation
         name, utilisation, resource = self._busiest(situation)
@@ -460,8 +418,8 @@ class SystemEvaluation(Verdict[SystemModel]):
             The matplotlib axes to draw on. By default, a new figure is created.
         """
         situation = self._drawn_situation
-        utilisations = {name: self.planned.utilisation(name, situation) for name in self.system.parts}
-        return draw(self.title, self.system, utilisations, self.planned.busiest(situation), ax)
+        utilisations = {name: self._planned.utilisation(name, situation) for name in self.system.parts}
+        return draw(self.title, self.system, utilisations, self._planned.busiest(situation), ax)
 
 
 def _lag(name: str, state: SystemState, percentile: str) -> float | None:

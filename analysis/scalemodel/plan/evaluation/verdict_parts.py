@@ -5,14 +5,42 @@ from typing import Any
 
 from ..._base.terminal import table_text
 from ..._io.toml import toml
+from ..._planner.checks import Check
 from ..forecasting.step_wording import left_out, shown_step_columns, summary_steps
-from ..forecasting.wording import deciding_spikes, short_trend
+from ..forecasting.wording import deciding_spikes, short_trend, summary
 from ..values.text import joined
 from .decision import Decision
 from .display import wording
 from .display.summary_wording import outcome_clauses
+from .display.table import COLOURS, MET_MARK, MISSED_MARK, UNCONFIRMED_COLOUR
 from .estimates.estimate_wording import advice_remarks
 from .options import Options, has_changes
+
+
+def title_colour(decision: Decision[Any]) -> str:
+    """Return the colour of the title, which shows whether the plan meets its targets."""
+    if decision.unconfirmed:
+        return UNCONFIRMED_COLOUR
+    return COLOURS[MET_MARK if decision.holds else MISSED_MARK]
+
+
+def breaches(decision: Decision[Any]) -> list[str]:
+    """Return a clause for each missed target, with the first situation in which it is missed."""
+    shown_checks = decision.shown_checks
+    hidden_checks = [check for check in decision.missed if not check.target.subject and check not in shown_checks]
+    first_missed: dict[str, Check] = {}
+    for check in (*hidden_checks, *shown_checks):
+        if check.missed:
+            first_missed.setdefault(decision.words.identifier(check.target), check)
+    return [decision.words.breach(check) for check in first_missed.values()]
+
+
+def lasts_text(decision: Decision[Any]) -> str:
+    """Say when the plan runs out, and which limit it reaches. Empty if nothing grows, or if it has run out."""
+    if decision.outlook is None or not decision.outlook.grows:
+        return ""
+    limit_is_named = decision.holds and not decision.words.unlimited(decision.limit)
+    return summary(decision.outlook, decision.limit if limit_is_named else None)
 
 
 def also_missed_text(decision: Decision[Any]) -> str:
@@ -70,11 +98,11 @@ def lower_bound_text(decision: Decision[Any]) -> str:
     )
 
 
-def summary_text(decision: Decision[Any], *, has_targets: bool, uses_medians: bool) -> str:
+def summary_text(decision: Decision[Any], *, uses_medians: bool) -> str:
     """Write the last line: the outcome, the number of situations that decide it, and the remarks that need a search."""
     if decision.holds or decision.missed:
         situations = decision.planned.demand.situations
-        clauses = outcome_clauses(decision.missed, situations, decision.uncovered, has_targets=has_targets)
+        clauses = outcome_clauses(decision.missed, situations, decision.uncovered, has_targets=decision.has_targets)
         condition = "with the median inputs, " if uses_medians else ""
     else:
         clauses = ["the lead time is missed" if decision.lead_time_breach else "too few scenarios meet the targets"]

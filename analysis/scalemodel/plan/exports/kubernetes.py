@@ -39,7 +39,7 @@ def autoscaler(plan: Plan) -> Autoscaler:
     if max_nodes is None or min_nodes is None:
         reason = infeasible_reason(ClusterModel.of(design, workload, targets)) or "they need too many nodes"
         raise InputError(f"no node count meets the plan's targets, because {reason} (see `scalemodel evaluate`)")
-    states = replace(plan, design=replace(design, nodes=max_nodes)).evaluate().states
+    states = replace(plan, design=replace(design, nodes=max_nodes)).evaluate()._decision.states
     mean_state = next(iter(states.values()))
     failure_states = [state for situation, state in states.items() if situation.asked and situation.lost and state.rate]
     failure_utilisations = [state.loaded.utilisation.median * mean_state.rate / state.rate for state in failure_states]

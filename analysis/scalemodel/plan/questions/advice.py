@@ -10,6 +10,7 @@ from ..cluster_model.moves.sizes import by_region, count, size_text
 from ..evaluation.decision import Decision
 from ..evaluation.display.wording import change_text, context_text, cost_text, without_context
 from ..evaluation.options import Options
+from ..evaluation.verdict_parts import breaches
 from ..search.designs.search_result import keys_text
 from ..values.note import Note
 from ..values.shape import Detail, paragraph
@@ -124,7 +125,7 @@ def _reminder(analysis: SubjectAnalysis, wording: AnswerWording[Any]) -> Reminde
     if analysis.decision.is_only_overdue:
         return Reminder(f"Note that an order is overdue. {SEE_VERDICT}")
     if analysis.misses_only_other_targets:
-        breach = next(iter(analysis.evaluation.breaches), "")
+        breach = next(iter(breaches(analysis.decision)), "")
         detail = f": {breach}" if breach else ""
         return Reminder(f"Note that the plan misses its targets{detail}. {SEE_VERDICT}")
     advice = _verdict_advice(analysis) if wording.names_verdict_fix(analysis) else SEE_VERDICT
@@ -136,7 +137,7 @@ def _verdict_advice(analysis: SubjectAnalysis) -> str:
     decision = analysis.decision
     fix = decision.recommended_fix
     if fix is None or analysis.verdict_fix is None:  # no change passes all checks, and the verdict says why
-        return analysis.evaluation.advice or analysis.evaluation.finding
+        return analysis.evaluation._advice_sentences or analysis.evaluation._finding
     return change_text(decision.words, "Fix", fix, decision.cost)
 
 

@@ -116,7 +116,9 @@ class LoadTestAnalysis(Analysis):
     @cached_property
     def busiest_node_rate(self) -> float:
         """Operations per second of the busiest node at the horizon, in the worst situation in which targets apply."""
-        states_with_targets = [state for situation, state in self.at_horizon.states.items() if situation.asked]
+        states_with_targets = [
+            state for situation, state in self.at_horizon._decision.states.items() if situation.asked
+        ]
         return max(state.cpu.utilisation.median for state in states_with_targets) * self.measured_plan.design.capacity
 
     @cached_property
@@ -192,7 +194,7 @@ def _findings(tests: LoadTestAnalysis) -> tuple[str, ...]:
     return (
         f"The measured node capacity is {least}{format_count(value)} operations/s{interval}. "
         f"The plan assumes {planned_capacity}.",
-        Essential(tests.at_horizon.finding),
+        Essential(tests.at_horizon._finding),
         Essential(joined(sharing, next_step)),
     )
 

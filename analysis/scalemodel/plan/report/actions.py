@@ -70,17 +70,17 @@ class Action(NamedTuple):
 def recommendation(verdict: Verdict[Any]) -> str:
     """Write the one recommendation of a report. Its costs are in the table of options, and its keys in the appendix."""
     if verdict._decision.advice_has_dates:
-        return verdict.advice
+        return verdict._advice_sentences
     if (option := verdict.recommended) is not None:
-        outlook = verdict.outlook if verdict.missed else None
+        outlook = verdict._decision.outlook if verdict._decision.missed else None
         if outlook is not None and outlook.steps[1:] and outlook.fix_of(outlook.steps[-1]).change == option.change:
             return orders(outlook)
         return NO_CHANGE if _needs_no_change(verdict) else f"{joined('Use', option.label, _deadline(verdict))}."
-    if any(check.met is None for check in verdict.missed):
+    if any(check.met is None for check in verdict._decision.missed):
         return f"Add the inputs without which a target cannot be checked. {SEE_APPENDIX}"
     # There is neither a step nor an option. The advice says why, here or in the appendix.
-    is_on_first_page = verdict.advice and not names_key(verdict.advice)
-    return verdict.advice if is_on_first_page else f"{NO_OPTIONS} {SEE_APPENDIX}"
+    is_on_first_page = verdict._advice_sentences and not names_key(verdict._advice_sentences)
+    return verdict._advice_sentences if is_on_first_page else f"{NO_OPTIONS} {SEE_APPENDIX}"
 
 
 def _needs_no_change(verdict: Verdict[Any]) -> bool:
@@ -88,8 +88,8 @@ def _needs_no_change(verdict: Verdict[Any]) -> bool:
 
 
 def _deadline(verdict: Verdict[Any]) -> str:
-    outlook = verdict.outlook
-    month = None if outlook is None or verdict.missed else outlook.runs_out()
+    outlook = verdict._decision.outlook
+    month = None if outlook is None or verdict._decision.missed else outlook.runs_out()
     return "" if outlook is None or month is None else outlook.calendar.by(month)
 
 
@@ -100,18 +100,18 @@ def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[
     for warning in verdict.file_warnings:
         subject = "history" if decision.timeline.readings else "peak"
         yield _warning(Urgency.INPUT, f"Check the {'samples' if warning in contradictions else subject}.", warning)
-    if decision.advice_has_dates and verdict.outlook is not None:
-        step = verdict.outlook.orders[0]
-        cause = step_wording.reason(verdict.outlook, step)
+    if decision.advice_has_dates and verdict._decision.outlook is not None:
+        step = verdict._decision.outlook.orders[0]
+        cause = step_wording.reason(verdict._decision.outlook, step)
         yield Action(Urgency.TARGETS, f"{step_wording.order(step)}.", cause and f"Reason: {cause}.", "forecast")
     elif not _needs_no_change(verdict):
-        is_enough = verdict.recommended is not None and bool(verdict.missed)
+        is_enough = verdict.recommended is not None and bool(verdict._decision.missed)
         yield Action(Urgency.TARGETS, recommendation(verdict), "The plan then meets its targets." if is_enough else "")
-    if uncovered := remaining.uncovered:
+    if uncovered := remaining._decision.uncovered:
         situations = listed(situation.when for situation in uncovered)
-        reason = f"No target applies there, and {remaining.words.dropped(uncovered[0])}."
+        reason = f"No target applies there, and {remaining._decision.words.dropped(uncovered[0])}."
         yield Action(Urgency.UPTIME, f"Decide whether requests may fail {situations}.", reason)
-    words = remaining.words
+    words = remaining._decision.words
     # A system's retries and cold caches get their actions from its questions.
     risks = words.component_risks if isinstance(words, SystemWording) else texts_of(remaining._caveats.design_warnings)
     for risk in dict.fromkeys([*texts_of(verdict._caveats.design_warnings, "doubt"), *risks]):
@@ -294,7 +294,9 @@ def answer_action(name: str, answer: Result, verdict: Verdict[Any], *, of_system
     action = rule(answer._analysis, answer.decision) if answer.applies else None
     if action is None:
         return None
-    if name == "headroom" and verdict.missed and answer.evaluation.holds:  # the answer includes the recommendation
+    if (
+        name == "headroom" and verdict._decision.missed and answer.evaluation.holds
+    ):  # the answer includes the recommendation
         reason = f"{action.reason} Today's design is already beyond its limit."
         action = action._replace(text=f"After the recommended change: {action.text}", reason=reason)
     guesses = answer._deciding_guesses

@@ -39,11 +39,11 @@ def appendix(plan: BaseDescription, verdict: Verdict[Any], remaining: Verdict[An
     else:
         parts = _system_appendix(cast("SystemEvaluation", verdict))
     texts = [
-        verdict.finding,
-        "" if verdict.recommended else verdict.advice,
+        verdict._finding,
+        "" if verdict.recommended else verdict._advice_sentences,
         *odds,
         *verdict.file_warnings,
-        remaining.warning,
+        remaining._uncovered_text,
         *texts_of(remaining._caveats.design_warnings),
         *texts_of(verdict._caveats.design_warnings, "doubt"),
         *texts_of(verdict._table_notes),
@@ -63,16 +63,18 @@ def _changes(verdict: Verdict[Any]) -> list[tuple[str, str]]:
 def _cluster_appendix(plan: ClusterDescription, verdict: Evaluation) -> Appendix:
     tornado = tornado_of(plan, decision=verdict._decision)
     return Appendix(
-        figures=[(in_words(verdict.numbers, plan.design), "All figures")],
+        figures=[(in_words(verdict._numbers, plan.design), "All figures")],
         sensitivity=(tornado.in_words, tornado.title),
         defaults=plan.assumed,
     )
 
 
 def _system_appendix(verdict: "SystemEvaluation") -> Appendix:
-    figures: list[Table] = list(zip(verdict.all_figures, ("Requests", "Components"), strict=True))
+    figures: list[Table] = list(zip(verdict._all_figures, ("Requests", "Components"), strict=True))
     costs = {
-        name: money(bill.total, verdict.words.currency) for name, bill in verdict.planned.bills.items() if bill.total
+        name: money(bill.total, verdict._decision.words.currency)
+        for name, bill in verdict._decision.planned.bills.items()
+        if bill.total
     }
     if costs:
         figures.append((pd.DataFrame(costs.items(), columns=["component", "cost/year"]), "Cost of each component"))

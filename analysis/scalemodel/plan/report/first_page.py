@@ -12,6 +12,7 @@ from ..evaluation.display.option_table import figure_columns, tradeoff_text
 from ..evaluation.estimates.estimate_wording import estimate_sentence
 from ..evaluation.options import has_changes
 from ..evaluation.verdict import Verdict
+from ..evaluation.verdict_parts import breaches, lasts_text
 from ..forecasting import step_wording, wording
 from ..forecasting.budget import MonthlyBudget
 from ..forecasting.chart import draw
@@ -68,7 +69,7 @@ class Summary(NamedTuple):
 def summary(answer: Verdict[Any], description: str) -> Summary:
     """Return page 1 of the report of a cluster or of a system."""
     decision = answer._decision
-    outlook = answer.outlook
+    outlook = answer._decision.outlook
     figures = _cost_figures(decision)
     steps: dict[str, list[str]] = {}
     assumptions = [*as_notes([description]), *answer._caveats.files]
@@ -106,9 +107,12 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
 
 def _finding(answer: Verdict[Any]) -> str:
     """Return the finding. One that names a key is in the appendix, and page 1 has the parts of it that name none."""
-    if not names_key(answer.finding):
-        return answer.finding
-    return joined(*without_keys([*map(sentence, answer.breaches), answer.lasts])) or "The finding is in the appendix."
+    if not names_key(answer._finding):
+        return answer._finding
+    return (
+        joined(*without_keys([*map(sentence, breaches(answer._decision)), lasts_text(answer._decision)]))
+        or "The finding is in the appendix."
+    )
 
 
 def _option_rows(decision: Decision[Any]) -> list[OptionRow]:

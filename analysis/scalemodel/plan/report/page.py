@@ -111,7 +111,7 @@ def page_parts(plan: BaseDescription, ask: Ask) -> dict[str, Any]:
     plan_names = {section.name for section in plan_sections}
     odds = [f"{simulate_scenarios(plan).title}."] if isinstance(plan, ClusterDescription) and plan.uncertain else []
     first_page, first_action_count = fit_to_sheet(first_page, actions, [*odds, NOT_STATED, *question_texts])
-    header_row, *rows = verdict.rows
+    header_row, *rows = verdict._table_rows
     return {
         "title": verdict.title,
         "holds": verdict.holds,
@@ -122,9 +122,9 @@ def page_parts(plan: BaseDescription, ask: Ask) -> dict[str, Any]:
         "not_stated": NOT_STATED,
         "open_questions": open_questions,
         "first_action_count": first_action_count,
-        "target_status": Status.MISSED if verdict.missed else Status.QUIET,
+        "target_status": Status.MISSED if verdict._decision.missed else Status.QUIET,
         "target_answer": _target_answer(verdict),
-        "heads": ["target" if verdict.situations_across else "situation", *(entry.text for entry in header_row[1:])],
+        "heads": ["target" if verdict._situations_across else "situation", *(entry.text for entry in header_row[1:])],
         "rows": target_rows(rows),
         "notes": without_keys(note.text for note in verdict._table_notes if note not in first_page.assumptions),
         "plan_sections": [section for section in sections if section.name in plan_names],
@@ -153,7 +153,7 @@ def render_page(**parts: Any) -> str:
 
 def _subject(plan: BaseDescription, ask: Ask, verdict: Verdict[Any]) -> Subject:
     option = verdict.recommended
-    if not verdict.missed or option is None or not option.change:
+    if not verdict._decision.missed or option is None or not option.change:
         return Subject(plan, ask)
     changed_plan: Any = plan._varied(option.change)  # of the same class, so it can be asked too
     return Subject(changed_plan, changed_plan.ask, option.label)
@@ -161,10 +161,12 @@ def _subject(plan: BaseDescription, ask: Ask, verdict: Verdict[Any]) -> Subject:
 
 def _target_answer(verdict: Verdict[Any]) -> str:
     """Name the missed targets."""
-    missed_targets = dict.fromkeys(verdict.words.target(check.target) for check in verdict.shown if check.missed)
+    missed_targets = dict.fromkeys(
+        verdict._decision.words.target(check.target) for check in verdict._decision.shown_checks if check.missed
+    )
     if missed_targets:
         return f"Missed: {listed(missed_targets)}."
-    return "A limit is exceeded." if verdict.missed else verdict._met_sentence
+    return "A limit is exceeded." if verdict._decision.missed else verdict._met_sentence
 
 
 def _with_alternative(
@@ -184,14 +186,14 @@ def _plan_sections(
     evaluation: Any = verdict  # of a cluster or of a system
     is_cluster = isinstance(plan, ClusterDescription)
     sections = []
-    if is_cluster or verdict.outlook is not None:
+    if is_cluster or verdict._decision.outlook is not None:
         forecast = question_section(QUESTIONS["forecast"], ask, verdict)
         needs_order = forecast.status == Status.QUIET and any(action.urgency == Urgency.TARGETS for action in actions)
         sections.append(forecast._replace(status=Status.ACTION) if needs_order else forecast)
-    if not is_cluster and verdict.outlook is not None:  # otherwise page 1 has the diagram
+    if not is_cluster and verdict._decision.outlook is not None:  # otherwise page 1 has the diagram
         diagram = picture(evaluation.plot().set(title="")[0].axes)
         question = "How busy is each component?"
-        sections.append(ReportSection(question, evaluation.tightest, picture=diagram, name="components"))
+        sections.append(ReportSection(question, evaluation._busiest_text, picture=diagram, name="components"))
     return [*sections, resources_section(evaluation.resources)]
 
 

@@ -16,6 +16,7 @@ from ..evaluation.display.table import html_of
 from ..evaluation.evaluate import evaluate
 from ..evaluation.figures import headroom_text
 from ..evaluation.verdict import Verdict
+from ..evaluation.verdict_parts import title_colour
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..file.inputs.defaults import machines
 from ..file.inputs.editing import BaseDescription, number_of
@@ -138,8 +139,9 @@ def interactive(plan: BaseDescription) -> "ipywidgets.VBox":
             timers.pop().cancel()
         try:
             evaluation = evaluation_at(*(slider.index for slider in sliders))
-            title = f'<p><b style="color:{evaluation.colour}">{html_text(evaluation._headline([]))}</b><br>…</p>'
-            output.value = _figures(evaluation, "…") + title + html_of(evaluation.rows)
+            colour = title_colour(evaluation._decision)
+            title = f'<p><b style="color:{colour}">{html_text(evaluation._headline([]))}</b><br>…</p>'
+            output.value = _figures(evaluation, "…") + title + html_of(evaluation._table_rows)
         except InputError as error:  # such as more zones than nodes
             output.value = f"<p>{html_text(str(error))}</p>"
             return
@@ -149,7 +151,9 @@ def interactive(plan: BaseDescription) -> "ipywidgets.VBox":
             advise(evaluation)
 
     def advise(evaluation: Verdict[Any]) -> None:
-        output.value = _figures(evaluation, headroom_text(evaluation.limit.factor - 1)) + evaluation._repr_html_()
+        output.value = (
+            _figures(evaluation, headroom_text(evaluation._decision.limit.factor - 1)) + evaluation._repr_html_()
+        )
 
     for slider in sliders:
         slider.observe(show, "value")
@@ -161,8 +165,8 @@ def interactive(plan: BaseDescription) -> "ipywidgets.VBox":
 
 def _figures(evaluation: Verdict[Any], headroom: str) -> str:
     """Write the cost and the headroom, which a reader watches while moving a slider."""
-    cost = "unknown" if evaluation.cost is None else per_year(evaluation.cost, evaluation.words.currency)
-    if evaluation.bill.has_assumed_price:
+    cost = "unknown" if evaluation.cost is None else per_year(evaluation.cost, evaluation._decision.words.currency)
+    if evaluation._decision.bill.has_assumed_price:
         cost += f" ({ASSUMED_PRICE_REMARK})"
     return f"{STYLE}<p>Cost: <b>{html_text(cost)}</b> · Headroom: <b>{headroom}</b></p>"
 

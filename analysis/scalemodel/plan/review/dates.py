@@ -24,7 +24,7 @@ def date_notes(version: Version) -> Iterator[str]:
 
 def _first_deadline(version: Version) -> datetime.date | None:
     """Return the last day for the first order, in a plan that has a date."""
-    outlook = version.evaluation.outlook
+    outlook = version.decision.outlook
     if outlook is None or outlook.timeline.start is None or outlook.fails_today or not outlook.steps:
         return None
     return datetime.date.fromisoformat(outlook.steps[0].order.key)
@@ -42,6 +42,6 @@ def _dates_of_inputs(version: Version) -> dict[str, datetime.date]:
 
 def _grows_from_today(version: Version) -> bool:
     plan = version.plan
-    demand = version.evaluation.planned.demand
+    demand = version.decision.planned.demand
     has_dated_event = any(isinstance(plan.value(f"events.{event}.in"), datetime.date) for event in demand.events)
     return has_dated_event and bool(demand.growth) and plan._timeline.start is None

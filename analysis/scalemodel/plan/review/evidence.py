@@ -12,6 +12,7 @@ from typing import Any
 
 from ...errors import InputError
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
+from ..evaluation.verdict_parts import breaches
 from ..file.descriptions.observed_design import value_of
 from ..file.inputs.stated_speeds import MachineChange
 from ..plan import Plan
@@ -122,8 +123,8 @@ def _failure(path: Path, version: Version, policy: ReviewPolicy) -> str:
     """Say why a version fails. Empty if it passes. Only uncertain inputs need a whole review, which seeks a fix."""
     holds = review_alone(path, version, policy).holds if version.plan.uncertain else version.evaluation.holds
     if not holds:
-        breaches = [*version.evaluation.breaches, version.evaluation._decision.lead_time_breach]
-        return f"it fails: {next(filter(None, breaches), 'too many scenarios miss a target')}"
+        clauses = [*breaches(version.decision), version.decision.lead_time_breach]
+        return f"it fails: {next(filter(None, clauses), 'too many scenarios miss a target')}"
     return "it misses --min-headroom" if any(headroom_problems(version, policy)) else ""
 
 

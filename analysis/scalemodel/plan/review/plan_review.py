@@ -29,15 +29,15 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     plan = version.plan
     evaluation: Any = version.evaluation
     decision = evaluation._decision
-    keys = (*keys_of(largest_failure(evaluation.missed).target), *SIZE_KEYS) if evaluation.missed else ("targets",)
+    keys = (*keys_of(largest_failure(decision.missed).target), *SIZE_KEYS) if decision.missed else ("targets",)
     caveats = evaluation._caveats
     estimate = Note(estimate_sentence(decision.estimates), "assumed")
     drift = drift_notes(plan._code_links)  # which is shown as a reason to fail
     review = Review(
         path=path,
         holds=evaluation.holds,
-        paragraphs=[Note(evaluation.finding), estimate, *evaluation._after_finding],
-        missed=evaluation.broken,
+        paragraphs=[Note(evaluation._finding), estimate, *evaluation._after_finding],
+        missed=evaluation._missed_lines,
         keys=keys,
         notes=[*scaling_notes(plan, policy.overrides), *date_notes(version)],
         caveats=[note for note in (*caveats.on_input, *caveats.risks) if note.text not in drift],
@@ -56,9 +56,9 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     review.reversing_guesses = decision.unconfirmed
     if policy.base is not None or policy.min_headroom is not None:
         review.figures = version.figures
-    shows_cost = decision.recommended_fix is not None or evaluation.search.over_budget is not None
-    if evaluation.bill.has_assumed_price and decision.node_price and (shows_cost or policy.base is not None):
-        price = per_year(decision.node_price, evaluation.words.currency)
+    shows_cost = decision.recommended_fix is not None or decision.search.over_budget is not None
+    if decision.bill.has_assumed_price and decision.node_price and (shows_cost or policy.base is not None):
+        price = per_year(decision.node_price, decision.words.currency)
         review.price_note = f"Costs assume {price} per node. Set cluster.price or cluster.machine."
     review.problems += drift_problems(plan)
     review.problems += headroom_problems(version, policy)
@@ -67,7 +67,7 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
 
 def least_change_text(version: Version, unless: Fix[Any] | None = None) -> str:
     """Name the least change with which a plan that misses a target passes. Empty if it is the change of `unless`."""
-    decision = version.evaluation._decision
+    decision = version.decision
     if not decision.missed or version.plan.uncertain:
         return ""
     lead_time = decision.timeline.lead_time

@@ -8,7 +8,9 @@ from pathlib import Path
 from typing import Any
 
 from ..._base.mapping import FrozenMapping
-from ..evaluation.verdict import Verdict, finite
+from ..evaluation.decision import Decision
+from ..evaluation.json_fields import finite
+from ..evaluation.verdict import Verdict
 from ..file.descriptions.overrides import tables_to_override
 from ..file.inputs.differences import KeyValue, inputs_of
 from ..plan import Plan, plan_of_file
@@ -56,6 +58,11 @@ class Version:
     def check_values(self) -> list[Any]:
         """The headroom, and the value of each check to which a target applies."""
         return [self.headroom, *(check.value for check in self.evaluation.checks if check.binding)]
+
+    @property
+    def decision(self) -> Decision[Any]:
+        """The figures of the evaluation."""
+        return self.evaluation._decision
 
     @property
     def uses(self) -> list[dict[str, Any]]:

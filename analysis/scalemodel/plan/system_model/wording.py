@@ -74,6 +74,12 @@ class SystemWording:
             return name
         return f"{name} {'≥' if target.metric.at_least else '≤'} {self._limit(target)}"
 
+    def identifier(self, target: Target) -> str:
+        """Return the identifier of a target: "GET /product p99"."""
+        if target.metric == UTILISATION:
+            return UTILISATION.name
+        return joined(target.subject, TIMES.get(target.metric, target.metric.name))
+
     def value(self, check: Check) -> str:
         """Write the measured value of a check."""
         measured = check.measured

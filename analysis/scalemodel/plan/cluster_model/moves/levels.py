@@ -70,8 +70,8 @@ def _leader_reads(design: Design) -> Iterator[Remedy[Design]]:
         yield design_remedy(
             moves.CONSISTENCY,
             "non-linearizable reads",
-            {"placement.linearizable": False},
+            {"placement.fresh": False},
             partial(with_placing, fresh=False, primary=True),
             STALE_READS,
-            detail="placement.linearizable = false",
+            detail="placement.fresh = false",
         )

@@ -67,9 +67,9 @@ def _placement_keys(current: Design, design: Design) -> dict[str, Any]:
     old_placing = current.placing
     new_placing = design.placing
     values = {name: value for name, value in new_placing.options.items() if old_placing.options.get(name) != value}
-    for key, name in {"reads_from": "reads_from", "linearizable": "fresh", "primary": "primary"}.items():
+    for name in ("reads_from", "fresh", "primary"):
         if getattr(new_placing, name) != getattr(old_placing, name):
-            values[key] = getattr(new_placing, name)
+            values[name] = getattr(new_placing, name)
     if not new_placing.everywhere and dict(design.held) != dict(current.held):
         has_replicas_by_region = (
             sum(design.replicas_in) == design.replicas

@@ -94,6 +94,10 @@ class ClusterWording:
         """Write a target: "read p99 ≤ 20 ms"."""
         return self._measure(target).limit_text(target.limit or 0.0)
 
+    def identifier(self, target: Target) -> str:
+        """Return the key of a target: "read_p99"."""
+        return target.metric.name
+
     def value(self, check: Check) -> str:
         """Write the measured value of a check, and what it measures if a dashboard would show another figure."""
         if check.measured is not None and check.measured.resource == CPU_CREDITS:

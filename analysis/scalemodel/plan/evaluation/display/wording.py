@@ -50,6 +50,9 @@ class Wording(Protocol):
     def target(self, target: Target) -> str:
         """Write a target. Targets with the same text share a line of the table."""
 
+    def identifier(self, target: Target) -> str:
+        """Return the name of a target in JSON."""
+
     def value(self, check: Check) -> str:
         """Write the measured value of a check."""
 

@@ -89,7 +89,7 @@ class Headroom(Result):
             "situation": None if tightest is None else tightest.situation.name,
             "first_missed": None if tightest is None else tightest.target,
             "alert_rate": None if self.lowest is None else self.lowest.rate,
-            "alert_data": alert.multiple if (alert := data_alert(self.evaluation.outlook)) else None,
+            "alert_data": alert.multiple if (alert := data_alert(self._analysis.decision.outlook)) else None,
             "capacity": self.capacity,
             "spike_overloaded": 0.0 if self.queue is None else self.queue.overloaded,
             "spike_longest_wait": 0.0 if self.queue is None else self.queue.longest_wait,

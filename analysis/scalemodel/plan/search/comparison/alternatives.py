@@ -132,7 +132,7 @@ class ComparedOption:
         return replace(option, note="No number of nodes is enough.", has_no_size=True)
 
     def _with_sizes(self, sizes: Mapping[str, Any]) -> "ComparedOption":
-        changes = {**self.changes, **sizes}
+        changes = {**self.changes, **self.plan._by_full_keys(sizes)}
         return replace(self, plan=self.plan._varied(sizes), changes=changes)
 
 

@@ -79,7 +79,7 @@ def title_text(passing: Sequence[EvaluatedOption], skipped_count: int) -> str:
         rank = "best option that meets"
     elif any(costs_the_same(option, best) and _advantages(best, option) for option in passing):
         rank = "safest of the cheapest options that meet"
-    cost = with_caveats(per_year(best.cost, best.evaluation.words.currency), best.bill)
+    cost = with_caveats(per_year(best.cost, best.decision.words.currency), best.bill)
     reason = ", because cheaper ones put more writes at risk" if pays_for_safety else ""
     return f"{name} is the {rank} all targets, at {cost}{reason}{skipped}"
 
@@ -157,7 +157,7 @@ def _replicas_text(design: Design) -> str:
 
 def failure_text(option: EvaluatedOption) -> str:
     """Say why an option misses its targets."""
-    cause = option.evaluation.finding
+    cause = option.evaluation._finding
     if option.decision.is_only_overdue:
         return joined(f'"{option.name}" misses its lead time. {cause}', option.note)
     if option.failure is not None:
@@ -194,7 +194,7 @@ def failure_details(option: EvaluatedOption) -> str:
     if check.target == TOLERATE_TARGET or check.met is None:
         return ""
     design = words.cluster.design
-    is_shown = check.model is option.evaluation.planned and option.has_figures
+    is_shown = check.model is option.decision.planned and option.has_figures
     in_cause_notes = (crowded_zone(design), replica_setting_cause(design)) if is_shown else ()
     causes = (cause for cause in words._causes(check) if cause not in in_cause_notes)
     is_curable = check.target.metric.name == "availability" and largest_cause(words.cluster.model)[0] in (
@@ -209,7 +209,7 @@ def repair_text(option: EvaluatedOption) -> str:
     if option.repair is None:
         return ""
     label, repaired = option.repair
-    cost = "" if repaired.cost is None else f", at {per_year(repaired.cost, option.evaluation.words.currency)}"
+    cost = "" if repaired.cost is None else f", at {per_year(repaired.cost, option.decision.words.currency)}"
     return f"With {label} and {size_text(repaired.design)}, it passes{cost}."
 
 
@@ -249,7 +249,7 @@ def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[
     elif costs_the_same(option, best):
         cost_clause = "costs the same"
     else:
-        difference = per_year(abs(option.cost - best.cost), option.evaluation.words.currency)
+        difference = per_year(abs(option.cost - best.cost), option.decision.words.currency)
         cost_clause = f"costs {difference} {'less' if option.cost < best.cost else 'more'}"
     gain_clause = f" and offers {listed(gains) if gains else 'no clear gain'}" if gains or not drawbacks else ""
     name = joined(f'"{option.name}"', hardware and f"({hardware})")
@@ -350,7 +350,7 @@ def cause_notes(option: EvaluatedOption) -> Iterator[str]:
     """Explain the figures of an option that are worse than its number of replicas suggests."""
     if option.fits_load:
         yield "No size meets all targets. The node count shown only serves the load and holds the data."
-    model = option.evaluation.planned
+    model = option.decision.planned
     is_passing_cluster = isinstance(model, ClusterModel) and option.holds and option.figures.downtime
     if is_passing_cluster and has_failovers(model.design) and largest_cause(model.model)[0] == "failovers":
         yield "Failovers are the largest cause of downtime, and more replicas do not shorten them."
@@ -394,7 +394,7 @@ def _layout_causes(design: Design) -> Iterator[str]:
 
 def _downtimes(option: EvaluatedOption) -> dict[str, object]:
     """Return the share of the time that a node, a zone and a region of an option are down."""
-    model = option.evaluation.planned
+    model = option.decision.planned
     if not isinstance(model, ClusterModel):
         return dict(model.system.down)
     failures = model.design.risks.failures

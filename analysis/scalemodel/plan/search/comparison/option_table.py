@@ -117,9 +117,9 @@ def _milliseconds(seconds: float | None, digits: int = 2) -> str:
 
 def _short_cost_text(option: EvaluatedOption) -> str:
     cost = option.evaluated_cost
-    if cost is None or option.evaluation.words.currency not in ("USD", ""):
+    if cost is None or option.decision.words.currency not in ("USD", ""):
         return option_cost_text(option)
-    return f"{'$' if option.evaluation.words.currency else ''}{format_count(cost)}"
+    return f"{'$' if option.decision.words.currency else ''}{format_count(cost)}"
 
 
 def short_headroom_text(headroom: float) -> str:
@@ -187,7 +187,7 @@ def legend_of(options: Sequence[EvaluatedOption]) -> str:
     is_system = any(subject not in ("read", "write") for subject in subjects)
     whose = f' of "{subjects[0]}", at peak load' if is_system else " at peak load"
     has_guess = any(percentile_text(option, "write").startswith("~") for option in options if "write" in subjects)
-    bills = [option.evaluation.bill for option in options if option.has_figures]
+    bills = [option.decision.bill for option in options if option.has_figures]
     parts = [label for part, label in PART_LABELS.items() if any(part in bill.parts for bill in bills)]
     sentences = [
         f"The cost covers {listed(parts)}." if parts else "",

@@ -18,7 +18,8 @@ from ...cluster_model.moves.sizes import by_region
 from ...cluster_model.state.state import Model, state_at_peak
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.figures import cost_column
-from ...evaluation.verdict import finite
+from ...evaluation.json_fields import finite
+from ...evaluation.verdict_parts import breaches
 from ...values.text import share_text
 
 FIGURES = ("cost", "utilisation", "read_p99", "write_p99", "stale_reads", "unavailability")
@@ -78,10 +79,13 @@ def row_of(current: Evaluation, choices: Iterable[str]) -> dict[str, Any]:
     """Return the row of a cluster at its current size, with the columns of an exploration."""
     design = current.model.design
     workload = current.model.workload
-    targets = current.asked
+    targets = current.targets
     row = {name: choice_value(design, name) for name in choices} | node_columns(design)
     row |= figures(design, workload, targets)
-    return row | {"survives": tolerated_failure(design, workload, targets), "broken": "; ".join(current.breaches)}
+    return row | {
+        "survives": tolerated_failure(design, workload, targets),
+        "broken": "; ".join(breaches(current._decision)),
+    }
 
 
 def choice_value(design: Design, name: str) -> Any:
@@ -163,7 +167,7 @@ def formatted_columns(
 
 def _figure_text(name: str, value: float, current: Evaluation | None) -> str:
     if name == "utilisation" and math.isfinite(value):
-        return share_text(value, None if current is None else current.asked.utilisation)
+        return share_text(value, None if current is None else current.targets.utilisation)
     return MEASURES[name].text(_none_if_nan(value))
 
 

@@ -56,7 +56,9 @@ class MachineChoice(NamedTuple):
     def row(self) -> dict[str, Any]:
         """The design as JSON-compatible values."""
         model = self.evaluation.model
-        busiest_utilisation = max(state.utilisation.median for _, state in self.evaluation.planned.binding_states)
+        busiest_utilisation = max(
+            state.utilisation.median for _, state in self.evaluation._decision.planned.binding_states
+        )
         return {
             "machine": model.design.machine,
             "nodes": model.design.nodes,
@@ -122,7 +124,7 @@ class BestMachines(SearchResult, Shown):
         best = self.choices[0]
         current_model = self.current.model
         rows = [choice.row for choice in self.choices]
-        currency = best.evaluation.words.currency
+        currency = best.evaluation._decision.words.currency
         table = {
             "machine": [row["machine"] for row in rows],
             "nodes": [f"{row['nodes']:,}" for row in rows],
@@ -141,7 +143,7 @@ class BestMachines(SearchResult, Shown):
             cost_scope_note(best.evaluation),
             self.medians,
         )
-        return self._report(self.title, design_table(table), notes, details=best.evaluation.resource_notes)
+        return self._report(self.title, design_table(table), notes, details=best.evaluation._resource_notes)
 
 
 def optimize_machines(description: BaseDescription, objective: str = "cost") -> BestMachines:

@@ -22,6 +22,7 @@ from ...cluster_model.wording.wording import MissedTarget, first_broken
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.evaluate import evaluate
 from ...evaluation.figures import cost_scope_note, cost_with_scope, named_frame
+from ...evaluation.json_fields import checks_json
 from ...values.note import NoteTexts, notes_behind, of_kind
 from ...values.text import counted, joined, listed
 from .cluster_figures import (
@@ -98,12 +99,12 @@ class Optimum(PricedSearchResult, Shown):
         fewer_nodes = design.nodes - design.step
         if fewer_nodes < min_valid_size(design):
             return None
-        return first_broken(replace(design, nodes=fewer_nodes), self.best.model.workload, self.best.asked)
+        return first_broken(replace(design, nodes=fewer_nodes), self.best.model.workload, self.best.targets)
 
     @cached_property
     def current(self) -> Evaluation:
         """The evaluation of the current cluster."""
-        return evaluate(self.space.design, self.best.model.workload, self.best.asked, title="The current cluster")
+        return evaluate(self.space.design, self.best.model.workload, self.best.targets, title="The current cluster")
 
     @property
     def decision(self) -> str:
@@ -123,11 +124,12 @@ class Optimum(PricedSearchResult, Shown):
     @property
     def _missed_targets(self) -> str:
         """The targets that the best design misses, with the first value that does."""
-        first_misses = {check.target: check for check in reversed(self.best.shown) if check.missed}
+        first_misses = {check.target: check for check in reversed(self.best._decision.shown_checks) if check.missed}
         if not first_misses:
             return "a target in the full evaluation of the plan" if self.best.holds else "failure tolerance"
+        words = self.best._decision.words
         return listed(
-            f"{measure_of(self.design, target.metric.name).words} ({self.best.words.value(first_misses[target])})"
+            f"{measure_of(self.design, target.metric.name).words} ({words.value(first_misses[target])})"
             for target in reversed(first_misses)
         )
 
@@ -190,7 +192,7 @@ class Optimum(PricedSearchResult, Shown):
             target), ``situation``, ``asked`` (the limit), ``got`` (the value) and ``kept`` (whether the target is met).
             Latencies are in seconds, the cost is per year, and the other values are fractions.
         """
-        return self.best.promises
+        return pd.DataFrame(checks_json(self.best._decision))
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the share of each limit that the best design uses.
@@ -212,7 +214,7 @@ class Optimum(PricedSearchResult, Shown):
             self._columns, self._search_summary.load, has_cheaper_option=self._cheaper_option is not None
         )
         best = self.best
-        details = [*notes, cost_scope_note(best), best._qualified_finding, *best.to_know]
+        details = [*notes, cost_scope_note(best), best._qualified_finding, *best._note_texts]
         return self._report(self.title, table, (), details=details)
 
 

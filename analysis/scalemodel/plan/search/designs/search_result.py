@@ -64,7 +64,7 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Fix[Any] | Non
             return None
         verdict = evaluate(changed_plan)
         future_model, horizon = at_horizon(changed_plan)
-        model = verdict._decision.simulated(future_model) if horizon else verdict.planned
+        model = verdict._decision.simulated(future_model) if horizon else verdict._decision.planned
         larger_model, blocked_checks = resize(model)
         if blocked_checks:
             return None
@@ -75,15 +75,15 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Fix[Any] | Non
         if implied_remedies := model.implied_remedies(current):  # the zone of a first standby, or a quota
             change = keys_of_remedies(implied_remedies) | dict(change)
             continue
-        proposal = Fix(current, verdict.planned, dict(change), grown_model=model)
+        proposal = Fix(current, verdict._decision.planned, dict(change), grown_model=model)
         has_two_histories = plan._timeline.load and plan._timeline.data  # whose risks add up
         if not proposal.is_within_budget or (
             verdict.holds and not (has_two_histories and verdict._decision.larger_order)
         ):
             return fix_with_context(proposal, plan._calibrated)
-        if verdict.fix is None or not verdict.fix.only_resizes:
+        if verdict._decision.fix is None or not verdict._decision.fix.only_resizes:
             return None
-        change = {**change, **verdict.fix.change}  # the confidence or the lead time needs more nodes
+        change = {**change, **verdict._decision.fix.change}  # the confidence or the lead time needs more nodes
     return None
 
 

@@ -66,7 +66,7 @@ def figure_columns(rows: Sequence[Mapping[Any, Any]], current: SystemEvaluation)
     headings = {"nodes": "nodes", "cost": "cost/year", "utilisation": "utilisation"}
     headings |= {name: "slowest p99" if name == "p99" else name for name in latency_columns(current.system)}
     known_columns = [name for name in headings if not all(math.isnan(row[name]) for row in rows)]
-    currency = current.words.currency
+    currency = current._decision.words.currency
     columns = {headings[name]: [figure_text(name, row[name], currency) for row in rows] for name in known_columns}
     return columns | {"availability": [availability_text(1 - row["unavailability"]) for row in rows]}
 

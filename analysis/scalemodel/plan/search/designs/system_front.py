@@ -10,6 +10,7 @@ from ...._base.lazy import pd
 from ...._planner.situations import Lost
 from ....errors import InputError
 from ....services.components import System
+from ...evaluation.verdict_parts import breaches
 from ...system_model.model import SystemModel
 from ...system_model.sizes import sizes_of
 from ...values.text import listed
@@ -39,7 +40,11 @@ class SystemFront(Front):
     def now(self) -> Row:
         """The current system as a row of `table`. `broken` lists the missed targets."""
         choices = {key: self._search.plan.value(key) for key in self._search.choices}
-        return choices | system_figures(self.current.planned) | {"broken": "; ".join(self.current.breaches)}
+        return (
+            choices
+            | system_figures(self.current._decision.planned)
+            | {"broken": "; ".join(breaches(self.current._decision))}
+        )
 
     @property
     def _columns(self) -> dict[str, list[str]]:
@@ -66,7 +71,7 @@ class SystemFront(Front):
         return "cost per year"
 
     def _value_text(self, objective: str, value: float, _tick: int = 0) -> str:
-        return figure_text(objective, value, self.current.words.currency)
+        return figure_text(objective, value, self.current._decision.words.currency)
 
 
 def system_pareto(search: SystemSearch, objectives: Sequence[str] | None = None) -> SystemFront:

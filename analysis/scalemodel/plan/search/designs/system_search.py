@@ -180,9 +180,9 @@ class SystemSearch:
             return None
         size_system = self.sizes.cheapest if objective == "cost" else self.sizes.fewest_nodes
         system = size_system(combination.system, combination.differences)
-        if system is None or not (model := SystemModel(system))._write_safety_lost(self.current.planned):
+        if system is None or not (model := SystemModel(system))._write_safety_lost(self.current._decision.planned):
             return system
-        return model._with_guarantees_of(self.current.planned).system
+        return model._with_guarantees_of(self.current._decision.planned).system
 
     def propose(self, combination: Combination, sized_system: System) -> Fix[Any] | None:
         """Return a sized combination as a proposal, or None if it does not pass the checks."""
