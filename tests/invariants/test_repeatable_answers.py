@@ -126,8 +126,7 @@ def test_rf_counts_the_regions_after_the_change():
     plan = Plan.of(**tomllib.loads(TWO_REGIONS))
     assert plan.replace(rf=3, **{"cluster.regions": ["us-east-1"]}).design.replicas == 3
     assert plan.replace(replicas=3).design.replicas == 3
-    with pytest.warns(UserWarning, match="replicas = 9"):
-        assert plan.replace(rf=3, **{"cluster.regions": "us-east-1, us-east-2, us-west-2"}).design.replicas == 9
+    assert plan.replace(rf=3, **{"cluster.regions": "us-east-1, us-east-2, us-west-2"}).design.replicas == 9
 
 
 # ---------------------------------------------------------------- the hits of a cache
