@@ -234,6 +234,14 @@ def test_users_load_the_primary_of_a_store_with_a_replica(users):
     assert not plan.evaluate().holds
 
 
+@pytest.mark.parametrize(("users", "routing"), [(1_000, "round robin"), (2_000, "round robin"), (1_000, "least")])
+def test_many_users_get_the_capacity_of_the_busiest_component(users, routing):
+    """The 48 workers of 5 ms serve 9,600 requests/s, so the store behind them is 40% busy."""
+    store = {"nodes": 6, "workers": 8, "latency": "2 ms"}
+    state = SystemState(users_plan(users, store, store | {"latency": "5 ms", "routing": routing}).system)
+    assert state.requests["page"] == pytest.approx(9_600, rel=0.02)
+
+
 def test_users_overload_a_store_that_rejects_their_calls():
     store = {"system": "dynamodb", "hot_keys": {"config": "100%"}}
     verdict = users_plan(1_000, store).evaluate()
@@ -275,6 +283,14 @@ def test_the_users_of_all_regions_add_up():
 
 
 # ---- routes
+
+
+def test_a_request_may_have_the_name_of_a_queue():
+    services = {"worker": {"nodes": 2, "workers": 100, "latency": "100 ms"}}
+    plan = plan_of(["page"], 10, services, queues={"page": API | {"consumer": "worker"}})
+    simulated = simulate(plan.system, calls=1e5, progress=False)
+    assert simulated.requests["page"].percentile(0.99)[1] == pytest.approx(0.001 * math.log(100), rel=0.1)
+    assert simulated.lags["page"].percentile(0.99)[1] == pytest.approx(0.1 * math.log(100), rel=0.1)
 
 
 def test_routes_with_equal_calls_are_computed_once(monkeypatch):

@@ -405,7 +405,8 @@ class ClosedNetwork:
         self._history = list[tuple[Floats, Floats]]()
         if self.has_users:
             self._update_rates()
-            self._response_times += self._think_times * max(self._highest_utilisation() / INITIAL_UTILISATION - 1, 0.0)
+            utilisation = max(self._utilisations().values(), default=0.0)
+            self._response_times += self._think_times * max(utilisation / INITIAL_UTILISATION - 1, 0.0)
             self._update_rates()
 
     @property
@@ -413,17 +414,40 @@ class ClosedNetwork:
         """The system of `network`."""
         return self.network.system
 
-    def _highest_utilisation(self) -> float:
-        """Return the utilisation of the busiest component that is up."""
+    def _utilisations(self) -> dict[str, float]:
+        """Return the utilisation of each component that is up."""
         nodes = self.network.nodes
         calls = arrivals(self.system, self._load, nodes, {}, self._cold)
-        utilisations = (
-            calls[name].rate / part.node_rate / max(nodes[name], 1)
+        utilisations = {
+            name: calls[name].rate / part.node_rate / max(nodes[name], 1)
             if part.rules is None
             else store_use(part, calls[name], self.network.lost)[0]
             for name, part in self.system.parts.items()
-        )
-        return max(filter(math.isfinite, utilisations), default=0.0)
+        }
+        return {name: utilisation for name, utilisation in utilisations.items() if math.isfinite(utilisation)}
+
+    def _queue_at_bottleneck(self) -> None:
+        """Let the users that the busiest component cannot serve wait there.
+
+        Otherwise every component would seem overloaded, and each would claim the same waiting users.
+        """
+        utilisations = {name: use for name, use in self._utilisations().items() if (name, "worker") in self._mean_times}
+        if max(utilisations.values(), default=0.0) <= 1:
+            return
+        bottleneck = max(utilisations, key=utilisations.__getitem__)
+        callers = self._callers()
+        calls = callers.calls[bottleneck]
+        slowdowns = calls / np.maximum(callers.max_concurrent[bottleneck], 1e-300)  # per second of the wait
+
+        def excess(wait: float) -> float:
+            return utilisations[bottleneck] * float((calls / (1 + slowdowns * wait)).sum() / calls.sum()) - 1
+
+        if callers.holding[bottleneck] or excess(NEVER_SECONDS) >= 0:  # the users wait for threads, or forever
+            return
+        wait = root(excess, 0.0, NEVER_SECONDS, MIN_CYCLE_SECONDS, FIXED_POINT_TOLERANCE)
+        self._response_times += (self._think_times + self._response_times) * slowdowns * wait
+        self._mean_times[bottleneck, "worker"] += wait
+        self._update_rates()
 
     def _callers(self) -> Callers:
         rates = np.array([self._load * request.rate for request in self.system.requests])
@@ -497,11 +521,14 @@ class ClosedNetwork:
         point = np.log(np.maximum(old_times, MIN_CYCLE_SECONDS))
         self._history.append((point, new_point - point))
         estimate = np.exp(_anderson_step(self._history))
-        if means and not self._mean_times:  # without earlier mean times, a small residual is only chance
+        is_first_estimate = bool(means) and not self._mean_times
+        if is_first_estimate:  # without earlier mean times, a small residual is only chance
             self._history[-1] = point, np.full(len(point), math.inf)
         self._response_times[kinds] = estimate[: len(kinds)]
         self._mean_times = dict(zip(means, estimate[len(kinds) :].tolist(), strict=True))
         self._update_rates()
+        if is_first_estimate:
+            self._queue_at_bottleneck()
         residuals = abs(self._history[-1][1][: len(kinds)])
         return bool(residuals.max(initial=0.0) < TOLERANCE * TOLERANCE_GROWTH ** len(self._history))
 

@@ -75,25 +75,27 @@ def networks(system: System, lost: tuple[Level, ...] = (), *, joins_routes: bool
 
     With `joins_routes`, the types of request that have a rate and make the same calls share their copies.
     """
-    routes = _routes(system.requests, joins_routes=joins_routes)
+    routes = _routes(system, joins_routes=joins_routes)
     if region_count(system) == 1:
         requests = tuple(dict.fromkeys(routes.values()))
         nodes = {name: nodes_left(part, lost) for name, part in system.parts.items()}
         origins = {name: (Origin(route.name, 0, 1.0),) for name, route in routes.items()}
-        has_same_requests = len(requests) == len(system.requests)
+        has_same_requests = requests == system.requests
         return [Network(system if has_same_requests else replace(system, requests=requests), nodes, lost, origins)]
     layouts = dict.fromkeys(_layout(system, lost, *placement) for placement in _placements(system, lost))
     return [_Unfolding(system, layout).network(routes, lost) for layout in layouts]
 
 
-def _routes(requests: Collection[Request], *, joins_routes: bool) -> dict[str, Request]:
+def _routes(system: System, *, joins_routes: bool) -> dict[str, Request]:
     """Return the request that stands for each type of request."""
     groups: dict[object, list[Request]] = defaultdict(list)
-    for request in requests:
+    for request in system.requests:
         groups[(request.service, request.calls) if joins_routes and not request.users else request.name].append(request)
     routes: dict[str, Request] = {}
     for first, *others in groups.values():
         route = replace(first, rate=math.fsum(request.rate for request in (first, *others))) if others else first
+        if route.name in system.parts and system.parts[route.name].consumer is not None:  # its lag has that name
+            route = replace(route, name=f"{route.name}{SEPARATOR}request")
         routes |= {request.name: route for request in (first, *others)}
     return routes
 
