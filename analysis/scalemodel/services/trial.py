@@ -164,7 +164,8 @@ def _ends_in(result: Simulated, name: str, usual_state: NetworkState, failed_sta
 def _root_cause(state: NetworkState) -> str:
     """Return the overloaded component furthest down. The threads of its callers only wait for it."""
     overloaded = [name for name in callers_first(state.system) if state.busy(name) >= FULL]
-    return max(overloaded[::-1], key=lambda name: state.utilisation(name) * (state.utilisation(name) >= FULL))
+    without_free_workers = [name for name in reversed(overloaded) if state.utilisation(name) >= FULL]
+    return max(without_free_workers, key=state.utilisation, default=overloaded[-1])
 
 
 def _percentile(result: SimulatedSystem, name: str, own: Simulated, share: float) -> Percentile:

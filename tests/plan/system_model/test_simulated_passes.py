@@ -1,11 +1,16 @@
 """A seeded simulation confirms each pass of a system, and the design that a search recommends."""
 
+from dataclasses import replace
+
 import pytest
 from click.testing import CliRunner
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
+from scalemodel.plan.evaluation.system_evaluation import SystemEvaluation
+from scalemodel.plan.system_model.confirmation import confirm
 from scalemodel.services import simulate, trial
+from scalemodel.services.components import Corrections
 from scalemodel.services.state import SystemState
 
 
@@ -99,6 +104,34 @@ def test_searches_and_comparisons_recommend_only_what_survives():
     plan = retrying(nodes=4)
     assert plan.optimize().change == {"services.api.nodes": 2}
     assert plan.compare(**{"services.api.nodes": [4, 1]}).to_frame()["holds"].tolist() == [True, False]
+
+
+@pytest.mark.slow
+def test_sensitivity_and_explore_call_no_size_enough_that_collapses():
+    plan = retrying(nodes=4, price=1_000)
+    assert plan.sensitivity().nodes == 2
+    assert plan.explore().to_frame().set_index("design")["nodes"]["fewest nodes"] == 2
+
+
+def test_a_region_without_users_needs_no_simulation():
+    plan = Plan.of(
+        regions=["us-east-1", "eu-west-1"],
+        requests={"page": {"users": 1, "think_time": "10 ms", "service": "web", "p99": "1 s"}},
+        services={"web": {"nodes": 2, "workers": 8, "latency": "5 ms"}},
+    )
+    assert confirm(plan._model).unconfirmed == ()
+
+
+def test_the_table_has_the_lag_of_a_simulation_that_refutes_the_model():
+    system = Plan.of(
+        requests={"page": {"rate": 10, "service": "web", "calls": ["jobs"]}},
+        services={name: {"nodes": 1, "workers": 8, "latency": "5 ms"} for name in ("web", "worker")},
+        queues={"jobs": {"nodes": 1, "workers": 8, "latency": "1 ms", "consumer": "worker"}},
+    ).system
+    situation = SystemEvaluation(system).components["situation"][0]
+    corrected = replace(system, _corrections=Corrections(ratios=((("lag_p99", "jobs", situation), 2.0),)))
+    modelled, simulated = (SystemEvaluation(own).components["lag_p99"].max() for own in (system, corrected))
+    assert simulated == pytest.approx(2 * modelled)
 
 
 def test_a_failure_is_not_simulated(no_simulation):

@@ -26,7 +26,7 @@ from ..file.tables.timeline import Timeline
 from ..system_model.confirmation import Confirmation, confirm, with_corrections
 from ..system_model.connections import is_described
 from ..system_model.figures import time_text, utilisation_text
-from ..system_model.measurements import CONNECTIONS, LATENCIES, PERCENTILES, TIMES, UTILISATION
+from ..system_model.measurements import CONNECTIONS, LAGS, LATENCIES, PERCENTILES, TIMES, UTILISATION
 from ..system_model.model import SystemModel
 from ..system_model.notes import resources_of, storage_checks
 from ..system_model.sizes import changed_sizes
@@ -268,10 +268,19 @@ class SystemEvaluation(Verdict[SystemModel]):
         return [
             {"component": name, "situation": situation.name, "load": loads[situation]}  # type: ignore[index]
             | {"rate": state.rate(name), "utilisation": state.utilisation(name), "threads": state.threads(name)}
-            | {f"lag_{percentile}": _lag(name, state, percentile) for percentile in ("p50", "p99")}
+            | {f"lag_{percentile}": self._lag(name, situation, percentile) for percentile in ("p50", "p99")}
             | {"nodes": state.nodes[name], "limit": state.scarcest(name)[0] or None}
             for situation, name, state in self._component_states
         ]
+
+    def _lag(self, name: str, situation: Situation, percentile: str) -> float | None:
+        """Return the lag of a queue, or of the first queue that a component consumes, as its checks have it."""
+        metric = next(metric for metric in LAGS if LAGS[metric] == percentile)
+        for queue in self.system.parts.values():
+            if queue.consumer is not None and name in (queue.name, queue.consumer.to):
+                lag = self.planned.state_of(name, situation).lag(queue.name).quantile(PERCENTILES[percentile])
+                return self.planned.simulated_ratio(Target(metric, None, queue.name), situation) * lag
+        return None
 
     def _load(self, situation: Situation) -> float:
         """Return the requests per second of a situation."""
@@ -383,7 +392,9 @@ class SystemEvaluation(Verdict[SystemModel]):
         names = [name for name in unconfirmed if name]
         if len(names) > MAX_NAMES_SHOWN:
             names[MAX_NAMES_SHOWN - 1 :] = [f"{len(names) - MAX_NAMES_SHOWN + 1:,} others"]
-        subjects = [f"the latency of {listed(names)}"] * bool(names) + ["the effect of retries"] * ("" in unconfirmed)
+        subjects = [f"the latency of {listed(names)}"] if names else []
+        if "" in unconfirmed:
+            subjects.append("the effect of retries")
         text = f"The model alone decides {' and '.join(subjects)}: a simulation would need over {MAX_CALLS:,} calls."
         return [*notes, Note(text, "risk")]
 
@@ -411,7 +422,7 @@ class SystemEvaluation(Verdict[SystemModel]):
                 row |= {"request": f"{request.name} in {region_name(state.system, region)}", "requests/s": ""}
                 requests.append(row | own_times | {"availability": ""})
         for situation, name, state in self._component_states:
-            lag = _lag(name, state, "p99")
+            lag = self._lag(name, situation, "p99")
             row = {"component": name, "situation": situation.label, "requests/s": format_count(state.rate(name))}
             row |= {
                 "utilisation": utilisation_text(state.use(name), state.used(name)),
@@ -462,11 +473,3 @@ class SystemEvaluation(Verdict[SystemModel]):
         situation = self._drawn_situation
         utilisations = {name: self.planned.utilisation(name, situation) for name in self.system.parts}
         return draw(self.title, self.system, utilisations, self.planned.busiest(situation), ax)
-
-
-def _lag(name: str, state: SystemState, percentile: str) -> float | None:
-    """Return the lag of a queue, or of the first queue that a component consumes."""
-    for queue in state.system.parts.values():
-        if queue.consumer is not None and name in (queue.name, queue.consumer.to):
-            return state.lag(queue.name).quantile(PERCENTILES[percentile])
-    return None

@@ -13,6 +13,7 @@ from ...services.network_state import NetworkState
 from ...services.situations import state_in
 from ...services.state import SystemState
 from ...services.trial import has_retries, trial_of
+from ...services.users import users_in_region
 from .measurements import LAGS, PERCENTILES, TIMES, UTILISATION, MeasuredSystem
 
 MIN_MODEL_ERROR = 1.1
@@ -110,7 +111,8 @@ def _is_milder(situation: Situation, other: Situation, system: System) -> bool:
 def _copies(state: NetworkState, target: Target) -> list[str]:
     if target.metric in LAGS:
         return [copy for copy in state.network.copies[target.subject] if state.arrivals[copy].rate]
-    return [origin.name for origin in state.network.origins[target.subject]]
+    requests = (state.network.requests[origin.name] for origin in state.network.origins[target.subject])
+    return [request.name for request in requests if not request.users or users_in_region(request, state.load)]
 
 
 def _modelled(state: NetworkState, target: Target) -> float:
@@ -135,7 +137,8 @@ def _simulated(state: SystemState, targets: Sequence[Target]) -> _Finding:
         trial = trial_of(placement, {copy for target in targets for copy in _copies(placement, target)})
         if trial.collapsed:
             return _Finding({}, original_name(trial.collapsed), [])
-        unconfirmed += [""] * trial.is_too_short
+        if trial.is_too_short:
+            unconfirmed.append("")
         for target in targets:
             modelled = max(_modelled(other, target) for other in state.placements)
             for copy in _copies(placement, target):

@@ -14,12 +14,14 @@ from ...._planner.interface import Change, keys_of_remedies
 from ....errors import InputError
 from ....services.components import Part, System
 from ...evaluation.evaluate import caveats_of
+from ...evaluation.system_decision import MAX_SEARCHES
 from ...evaluation.system_evaluation import SystemEvaluation
 from ...file.descriptions.system_description import SystemDescription, component_of, read_choices
 from ...file.inputs.editing import has_value
 from ...file.inputs.stated_speeds import scaled_keys
 from ...forecasting.outlook import at_horizon
 from ...system_model.changes import ComponentKey, key_change
+from ...system_model.confirmation import confirm
 from ...system_model.model import SystemModel
 from ...system_model.sizes import file_key
 from .ranking import DesignRank, design_rank
@@ -66,7 +68,7 @@ class SystemSizer:
             group_differences = frozenset(
                 key for key, name in differences.items() if name is None or name in group_parts
             )
-            if (key := (frozenset(group_parts), group_differences)) not in self._groups:
+            if (key := (frozenset(group_parts), group_differences, system._corrections)) not in self._groups:
                 minimal_group = group.minimal()  # only its parts are cached, as its states are large
                 self._groups[key] = None if minimal_group is None else minimal_group.system.parts
             if (sized_parts := self._groups[key]) is None:
@@ -86,6 +88,18 @@ class SystemSizer:
             name: replace(part, price=system.parts[name].price) for name, part in sized_system.parts.items()
         }
         return replace(sized_system, parts=priced_parts)
+
+    def corrected(self, system: System) -> System:
+        """Return a system with the corrections under which its fewest nodes also pass a simulation."""
+        for _ in range(MAX_SEARCHES):
+            sized_system = self.fewest_nodes(system, {})
+            if sized_system is None:
+                break
+            corrections = confirm(SystemModel(sized_system)).corrections
+            if corrections == system._corrections:
+                break
+            system = replace(system, _corrections=corrections)
+        return system
 
 
 @dataclass(frozen=True, eq=False)
@@ -280,7 +294,7 @@ class SystemSearch:
 
     def with_targets(self, system: System) -> System:
         """Return the components of a system with the requests and the targets of the plan."""
-        return replace(self.system, parts=system.parts)
+        return replace(self.system, parts=system.parts, _corrections=system._corrections)
 
 
 def nodes_of(system: System) -> int:
