@@ -130,9 +130,9 @@ def test_a_curve_can_be_displayed(trace, exact):
         ),
         (
             {"method": "aet", "by": "bytes"},
-            "by='bytes' needs a trace with object sizes; add sizes, or use by='objects'",
+            "needs a trace with object sizes: name their field with --size",
         ),
-        ({"by": "bytes"}, "by='bytes' needs a trace with object sizes; add sizes, or use by='objects'"),
+        ({"by": "bytes"}, "needs a trace with object sizes: name their field with --size"),
         ({"sizes": []}, "sizes must contain at least one cache size"),
         ({"sizes": [0]}, r"the cache size must .*got 0"),
         ({"method": "shards", "rate": 0}, r"rate, the fraction of objects sampled, must be above 0 \(got 0\)"),

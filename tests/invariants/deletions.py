@@ -184,7 +184,10 @@ def write_files(folder):
         "keys.csv": ["key", *keys],
         "keys.txt": keys,
         "sized_keys.csv": ["key,size", *(f"{key},100" for key in keys)],
-        "fields.csv": ["page,at,sent,what,life", *(f"{key},{row},100,get,60" for row, key in enumerate(keys))],
+        "fields.csv": [
+            "page,at,sent,what,life,code",
+            *(f"{key},{row},100,get,60,{200 if row % 7 else 503}" for row, key in enumerate(keys)),
+        ],
         "prices.csv": ["machine,vcpu,memory,price", "i4i.xlarge,4,32 GiB,90000"],
         "status.txt": [
             "Datacenter: us-east-1",
