@@ -21,11 +21,11 @@ import scalemodel as sm
 from scalemodel._base import jit as _jit
 from scalemodel._base import progress as _progress
 from scalemodel._base.progress import Stage, paused, steps
+from scalemodel._tables import dates, table
 from scalemodel.cli.base import command
 from scalemodel.cli.output import echo
 from scalemodel.errors import InputError
 from scalemodel.plan.evaluation import decision
-from scalemodel.plan.history import readers
 from scalemodel.plan.search.designs import system_designs
 from scalemodel.sweep import rows_of
 
@@ -321,10 +321,12 @@ def test_work_on_large_data_counts_up_to_its_total(monkeypatch):
     stages = {}
     enter = Stage.__enter__
     monkeypatch.setattr(Stage, "__enter__", lambda stage: stages.update({stage.label: stage}) or enter(stage))
-    monkeypatch.setattr(readers, "CHARACTERS_PER_STEP", 100)
+    monkeypatch.setattr(table, "RECORD_BYTES", 100)
     history = pd.Series(1234.5, pd.date_range("2025-01-01", periods=5000, freq="h"), name="rps")
     assert sm.Plan.of(**CLUSTER | {"workload": {"history": history}}).workload.load.mean() == pytest.approx(1234.5)
     sm.latency.fit(sm.latency.Exponential(0.001).sample(100), ["exponential", "lognormal"])
     for label in ("Copying the data", "Reading the history", "Reading the times", "Fitting distributions"):
         assert stages[label].done == pytest.approx(stages[label].total, rel=0.001)
     assert stages["Reading the times"].total == len(history)
+    dates.local_seconds(["14.03.2026 09:00"] * 6000)
+    assert (stages["Reading the times"].done, stages["Reading the times"].total) == (6000, 6000)

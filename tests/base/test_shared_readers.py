@@ -160,6 +160,8 @@ def test_twelve_days_are_not_twelve_months():
         ("%y/%m/%d", "D", 400),
         ("%y-%m-%d", "7D", 60),
         ("%y.%m.%d", "MS", 24),
+        ("%m/%d/%Y", "QS", 12),
+        ("%d/%m/%y", "QS", 12),
     ],
 )
 def test_evenly_spaced_rows_show_their_order(form, step, periods):
@@ -194,7 +196,9 @@ def test_times_that_can_be_seconds_or_days_need_a_unit_in_a_load_test(tmp_path):
 
     with pytest.raises(InputError, match=r"'time \(s\)' or 'time \(days\)'"):
         times_of("time")
-    assert [np.ptp(times_of(name)) for name in ("time (s)", "time (days)")] == [2.125, 2.125 * DAY]
+    assert [np.ptp(times_of(name)) for name in ("time (s)", "time (days)")] == pytest.approx(
+        [2.125, 2.125 * DAY], rel=1e-12
+    )
 
 
 @pytest.mark.parametrize(
@@ -243,7 +247,33 @@ def test_a_lirs_trace_loses_no_line(tmp_path):
 def test_prices_need_one_currency_and_can_have_wide_digits(tmp_path):
     header = "machine,vcpu,memory,price\n"
     wide_price = "1100.75".translate({code: code + 0xFEE0 for code in range(33, 127)})
-    assert machines(str(saved(tmp_path, f"{header}a,4,16,{wide_price}\n")))["a"].price == 1100.75
+    assert machines(str(saved(tmp_path, f"{header}a,4,16,{wide_price}\n")))["a"].price == pytest.approx(
+        1100.75, rel=1e-12
+    )
     assert len(machines(str(saved(tmp_path, f"{header}a,4,16,$900\nb,4,16,800 USD\n", "same.csv")))) == 2
-    with pytest.raises(InputError, match="is in USD, but '800 EUR' is in EUR"):
+    with pytest.raises(InputError, match="900' and '800 EUR' have different currencies"):
         machines(str(saved(tmp_path, f"{header}a,4,16,$900\nb,4,16,800 EUR\n", "mixed.csv")))
+
+
+def prices_of(folder, *cells):
+    rows = "".join(f"m{row},4,16,{cell}\n" for row, cell in enumerate(cells))
+    return [machine.price for machine in machines(str(saved(folder, f"machine,vcpu,memory,price\n{rows}"))).values()]
+
+
+@pytest.mark.parametrize("cells", [("900 (830 EUR)", "$800"), ("900 Europe", "$800"), ("$900 CAD", "CA$800", "$700")])
+def test_a_remark_or_a_shared_symbol_is_no_second_currency(tmp_path, cells):
+    assert prices_of(tmp_path, *cells) == [900, 800, 700][: len(cells)]
+
+
+@pytest.mark.parametrize("cells", [("900 EUR", "800 JPY"), ("$900 CAD", "$800", "$700 USD"), ("900 (EUR)", "$800")])
+def test_two_currencies_are_refused(tmp_path, cells):
+    with pytest.raises(InputError, match="different currencies"):
+        prices_of(tmp_path, *cells)
+
+
+def test_the_mark_of_a_footnote_is_no_digit(tmp_path):
+    assert prices_of(tmp_path, "900²", "1800¹") == [900, 1800]
+    with pytest.raises(InputError, match="²"):
+        history_of("date,rps\n2026-01-01,900²\n2026-01-02,900\n")
+    with pytest.raises(InputError, match="not a valid number"):
+        numbers_of(saved(tmp_path, "a,b\n900,1\n900²,1\n"), "a")

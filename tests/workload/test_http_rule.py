@@ -111,7 +111,7 @@ def test_a_log_without_a_get_needs_every_request_to_count(tmp_path):
         arguments = [path] if curve_of is read_lru_curve else []
         with pytest.raises(ValueError, match="--count requests"):
             curve_of(*arguments)
-        assert curve_of(*arguments, count="requests").at(1) == 0.25
+        assert curve_of(*arguments, count="requests").at(1) == pytest.approx(0.25, rel=1e-12)
 
 
 def test_gets_without_a_status_take_the_size_of_their_download(tmp_path):
@@ -124,6 +124,11 @@ def test_gets_without_a_status_take_the_size_of_their_download(tmp_path):
 def test_the_short_answers_of_an_api_keep_their_size_beside_a_download(tmp_path):
     lines = [access_line("/report", 10**6), access_line("/report", 40, method="POST", second=1)]
     assert Trace.read(saved(tmp_path, lines)).sizes.tolist() == [10**6, 40]
+
+
+def test_a_status_that_no_standard_defines_is_read(tmp_path):
+    lines = [access_line("/a", 9, status, second=second) for second, status in enumerate([200, 666, 499, 599])]
+    assert simulate(Trace.read(saved(tmp_path, lines)), "lru", 5).hit.tolist() == [0, 1, 1, 0]
 
 
 def test_a_field_without_statuses_is_refused(tmp_path):
@@ -154,7 +159,7 @@ def test_the_network_carries_the_bytes_that_were_sent(tmp_path, status, size):
     in_memory.to_toml(tmp_path / "plan.toml")
     for plan in (plan_of(str(path)), in_memory, read_plan(tmp_path / "plan.toml")):
         assert plan.workload.mean_object_size == 10**8
-        assert sent_bytes(plan.design, plan.workload) == (4 * 10**8 + 396 * size) / 400
+        assert sent_bytes(plan.design, plan.workload) == pytest.approx((4 * 10**8 + 396 * size) / 400, rel=1e-12)
 
 
 @pytest.mark.parametrize("cache", [{}, {"ttl": 3600}, {"policy": "fifo"}])

@@ -118,6 +118,17 @@ def test_ttls_that_cannot_be_applied_are_refused(reason, tmp_path):
         compare_curves(UNUSABLE_TTLS[reason], ["lru", "lru"], sizes=[1, 8]).sizes_for(0.5)
 
 
+def test_ttls_need_the_unit_of_times_that_can_be_seconds_or_days(tmp_path):
+    path = tmp_path / "log.csv"
+    rows = "46095.37501,a,set,3600\n46097.51234,a,get,0\n"
+    path.write_text(f"time,key,op,ttl\n{rows}", encoding="utf-8")
+    with pytest.raises(InputError, match=r"rename it to 'time \(s\)' or 'time \(days\)'"):
+        Trace.read(path)
+    for name, misses in [("time (s)", 0), ("time (days)", 1)]:
+        path.write_text(f"{name},key,op,ttl\n{rows}", encoding="utf-8")
+        assert miss_ratio_curve(Trace.read(path, count="reads"), sizes=[1]).misses.tolist() == [misses]
+
+
 def test_an_invalid_ttl_leaves_the_others_in_force(tmp_path):
     for route in routes_of(LOG.assign(ttl=TTLS.replace(0, -1)), tmp_path):
         with pytest.warns(UserWarning, match="such as '-1'"):

@@ -7,7 +7,7 @@ Python and columns of Arrow share one grammar. Both leave plain ISO 8601 to a fa
 import datetime
 import re
 import unicodedata
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import Any
@@ -17,7 +17,7 @@ import numpy as np
 from .._base.arrays import Floats
 from .._base.check import NeedsOption, must_be, quoted
 from .._base.lazy import pa, pc
-from .._base.progress import steps
+from .._base.progress import Stage
 from .._io.encoding import check_decoded
 from ..errors import InputError
 
@@ -25,6 +25,9 @@ ORDERS = ("day first", "month first", "year first")
 """The readings of a date such as 03/05/26."""
 
 ROWS_PER_STEP = 2**12
+
+MAX_EVEN_STEP = 92
+"""The days of the longest quarter."""
 
 _DAY = 86_400
 _EPOCH_ORDINAL = datetime.date(1970, 1, 1).toordinal()
@@ -183,10 +186,10 @@ def _readings(texts: Iterable[str]) -> dict[str, Floats]:
 
 
 def _even_step(days: Floats) -> float:
-    """Return the days between the rows of a daily, weekly or monthly series that has most of its rows; otherwise 0."""
+    """Return the days between the rows of a daily to quarterly series that has most of its rows; otherwise 0."""
     gaps = np.sort(np.diff(np.unique(days)))
     step = float(gaps[(len(gaps) - 1) // 2]) if len(gaps) else 0.0
-    return step if step <= 31 and 2 * step * len(gaps) > gaps.sum() else 0.0
+    return step if step <= MAX_EVEN_STEP and 2 * step * len(gaps) > gaps.sum() else 0.0
 
 
 def _day_seconds(day: str, form: str) -> float:
@@ -263,11 +266,16 @@ def local_seconds(
 
 def _days_and_clocks(texts: Sequence[str]) -> tuple[Sequence[str], Sequence[str]]:
     """Split dates before their hours. Most forms need no pattern for that."""
-    cuts = [colon - 2 if (colon := text.find(":")) > 1 else len(text) * (colon < 0) for text in texts]
-    clocks = [text[cut:] for text, cut in zip(texts, cuts, strict=True)]
+    days: list[str] = []
+    clocks: list[str] = []
+    for rows in _row_steps(len(texts)):
+        some_texts = texts[rows]
+        cuts = [colon - 2 if (colon := text.find(":")) > 1 else len(text) * (colon < 0) for text in some_texts]
+        days += [text[:cut] for text, cut in zip(some_texts, cuts, strict=True)]
+        clocks += [text[cut:] for text, cut in zip(some_texts, cuts, strict=True)]
     if not any(_split(clock.strip())[0] for clock in set(clocks)):
-        return [text[:cut] for text, cut in zip(texts, cuts, strict=True)], clocks
-    matches = list(map(_PARTS.fullmatch, texts))
+        return days, clocks
+    matches = [match for rows in _row_steps(len(texts)) for match in map(_PARTS.fullmatch, texts[rows])]
     days = [match["day"] + (match["year"] or "") if match else text for match, text in zip(matches, texts, strict=True)]
     return days, [match.string[match.start("minute") : match.end("suffix")] if match else "" for match in matches]
 
@@ -290,12 +298,19 @@ def _each(parts: Iterable[str], parse: Callable[[str], Any], text_with: Callable
     return np.array(values, np.float64)
 
 
+def _row_steps(row_count: int) -> Iterator[slice]:
+    """Yield the rows in slices, and show the progress."""
+    with Stage("Reading the times", row_count) as stage:
+        for start in range(0, row_count, ROWS_PER_STEP):
+            yield slice(start, start + ROWS_PER_STEP)
+            stage.advance(min(ROWS_PER_STEP, row_count - start))
+
+
 def _iso_local_seconds(texts: Sequence[str]) -> tuple[Floats, Floats]:
     """Convert ISO 8601, which includes weeks and dates without dashes."""
     times = np.empty(len(texts))
     offsets = np.zeros(len(texts))
-    for start in steps(range(0, len(texts), ROWS_PER_STEP), "Reading the times"):
-        rows = slice(start, start + ROWS_PER_STEP)
+    for rows in _row_steps(len(texts)):
         moments = list(map(datetime.datetime.fromisoformat, texts[rows]))
         times[rows] = [_DAY * time.toordinal() + 3600 * time.hour + 60 * time.minute + time.second for time in moments]
         if any(time.tzinfo for time in moments):

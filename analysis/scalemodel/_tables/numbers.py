@@ -37,8 +37,14 @@ def _pattern(sign: str) -> re.Pattern[str]:
 
 
 def normalised(text: str) -> str:
-    """Return a text with ordinary digits, spaces and minus signs."""
-    return text if text.isascii() else unicodedata.normalize("NFKC", text).replace("−", "-")
+    """Return a text with ordinary digits, spaces and minus signs. The mark of a footnote, as in 900², is no digit."""
+    if text.isascii():
+        return text
+    characters = (
+        character if unicodedata.category(character) == "No" else unicodedata.normalize("NFKC", character)
+        for character in text
+    )
+    return "".join(characters).replace("−", "-")
 
 
 def plain_number(text: str, sign: str) -> str | None:
@@ -114,7 +120,8 @@ class SignEvidence:
 
 def arrow_numbers(column: Any, sign: str, missing_values: Collection[str]) -> tuple[Floats, Any]:
     """Return the numbers of an Arrow column, and the cells that are none. NaN stands for these and for missing ones."""
-    text = pc.utf8_trim(pc.replace_substring(pc.utf8_normalize(column, form="NFKC"), "−", "-"), " \t$€£¥")
+    text = pc.replace_substring_regex(column, r"\p{No}", "*")  # NFKC would turn the mark of a footnote into a digit
+    text = pc.utf8_trim(pc.replace_substring(pc.utf8_normalize(text, form="NFKC"), "−", "-"), " \t$€£¥")
     text = pc.if_else(pc.is_in(pc.utf8_lower(text), pa.array(sorted(missing_values))), None, text)
     is_valid = pc.match_substring_regex(text, f"^(?:{_pattern(sign).pattern}|(?i:[-+]?inf(?:inity)?))$")
     digits = pc.replace_substring_regex(pc.if_else(is_valid, text, None), f"[{_group_signs(sign)}]", "")

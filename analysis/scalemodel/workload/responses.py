@@ -41,7 +41,7 @@ UNCACHEABLE = "uncacheable"
 
 HTTP_RULE = "only a GET or a HEAD can hit, and a 5xx is never stored"
 
-_STATUS = re.compile(r"(?:\w+/)?(?P<code>[0-5]\d\d|999|0|-1)(?:\.0)?(?: \D+)?")
+_STATUS = re.compile(r"(?:\w+/)?(?P<code>\d{3}|0|-1)(?:\.0)?(?: \D+)?")
 """Squid writes TCP_MISS/200. A request without a response has 0, 000 or -1."""
 
 _URL = re.compile(r"(?:^| )(?:https?:/)?/")

@@ -21,13 +21,13 @@ from typing import Any
 import numpy as np
 
 from .._base.arrays import Floats
-from .._base.check import floats, quoted, seconds, warn
+from .._base.check import NeedsOption, floats, quoted, seconds, warn
 from .._base.lazy import pa, pc, pd
 from .._io.encoding import check_decoded
 from .._tables import dates as date_formats
 from .._tables import plain
 from .._tables.column_units import split_time_unit
-from .._tables.time_numbers import SERIAL_DATES, are_serial_dates, epoch_unit, from_serial_dates
+from .._tables.time_numbers import are_serial_dates, epoch_unit, from_serial_dates
 from ..errors import PARSER_ERRORS, InputError
 from ..units import days, minutes
 from .roles import Fields
@@ -76,6 +76,7 @@ class TimeColumns:
         self._date_formats: dict[Any, str] = {}
         self._units: dict[Any, float] = {}  # one for all blocks, or a clock that gains a digit would seem to jump back
         self._serial_names: set[Any] = set()
+        self._ambiguous_names: set[Any] = set()
         self._gapless_times = OrderingTimes()
         self._is_specified = bool(specified)
         read_start = read_start or (lambda names: next(iter(read(names)), None))
@@ -163,18 +164,17 @@ class TimeColumns:
             times = np.full(len(block[self.names[0]]), np.nan)
         return times if self._is_specified else self._gapless_times.of(times)
 
-    def warn_if_unfit_for_ttls(self) -> None:
-        """Warn if the clock has only whole days, or if its numbers could be days as well as seconds."""
+    def check_fit_for_ttls(self) -> None:
+        """Warn if the clock has only whole days, and refuse numbers that can be days as well as seconds."""
         if len(self.names) != 1 or (times := self._first_times.get(self.names[0])) is None:
             return
         name = self.names[0]
-        has_unit = name in self._date_names or bool(_name_and_unit(name)[1])
         if _DAY_NAME.fullmatch(plain(name)) and are_midnights(times):
             warn(f"keys expire too late, because the column {name!r} has only days: add a column 'timestamp'")
-        elif not has_unit and SERIAL_DATES[0] <= times.min() <= times.max() < SERIAL_DATES[1] and (times % 1).any():
-            warn(
-                f"the column {name!r} is read as seconds, so keys expire too late if it has the serial dates of "
-                f"a spreadsheet: rename it to '{plain(name)} (days)' or '{plain(name)} (s)'"
+        elif name in self._ambiguous_names and not str(name).isdecimal():  # a spreadsheet has a header
+            raise NeedsOption(
+                f"the log has TTLs, but the column {quoted(name)} is ambiguous (seconds, or the serial dates of a "
+                f"spreadsheet): rename it to '{plain(name)} (s)' or '{plain(name)} (days)'"
             )
 
     def _named_times(self, column: Any) -> Any:
@@ -206,9 +206,12 @@ class TimeColumns:
         stated_unit = _name_and_unit(name)[1]
         if name not in self._units:
             self._units[name] = epoch_unit(numbers)
-            if not stated_unit and are_serial_dates(
+            is_serial = not stated_unit and are_serial_dates(
                 numbers, lambda: (_numbers(part[name]) for part in self._read([name]))
-            ):
+            )
+            if is_serial is None:
+                self._ambiguous_names.add(name)
+            elif is_serial:
                 self._serial_names.add(name)
                 self._names_without_zone.add(name)
         if name in self._serial_names:
