@@ -6,7 +6,7 @@ from typing import Any
 
 from race import Race, timing
 
-from scalemodel.plan import Hedge, Plan, Space, optimize, optimize_robust
+from scalemodel.plan import Designs, Plan, Space, optimize, optimize_robust
 
 SCENARIOS = 128
 
@@ -72,5 +72,5 @@ def uncertain_plan() -> Plan:
     )
 
 
-def robust_design(seed: int) -> Hedge:
+def robust_design(seed: int) -> Designs:
     return optimize_robust(uncertain_plan(), worlds=SCENARIOS, seed=seed)

@@ -17,6 +17,7 @@ from scalemodel.plan import Model, Space, optimize, read_plan
 from scalemodel.plan.cluster_model.design.machine_choice import candidate_machines
 from scalemodel.plan.cluster_model.model import at_fewest
 from scalemodel.plan.cluster_model.moves.screen import Screen
+from scalemodel.plan.search.designs.cluster_search import ClusterSearch, safe_options
 
 KINDS = (
     *("cassandra", "mongodb", "postgresql", "redis", "elasticsearch", "kafka", "scylladb", "memcached"),
@@ -66,7 +67,7 @@ def _written(path, tables):
 def differences(plan):
     """Yield each design that the screen discards or overprices although it meets the targets, and a wrong winner."""
     optimum = optimize(plan.space, plan.workload, plan.targets)
-    space = optimum.space
+    space = ClusterSearch.of(plan.space, plan.workload, plan.targets, {}, safe_options).space
     targets = optimum.best.targets
     costs = []
     machines = list(Space(space.design, machine=space.machine))

@@ -263,9 +263,11 @@ def _design_change(plan, row):
 
 
 def explored_rows(plan, result):
+    has_added_cache = any(note.startswith("Each design in the table has") for note in result._report.notes)
     for row in _records(result):
-        if not math.isnan(row["nodes"]) and not result.helped:
-            yield Row(result.name(row), _design_change(plan, row), _design_figures(row), True, ROUNDED_CACHE)
+        if not math.isnan(row["nodes"]) and not has_added_cache:
+            change = _design_change(plan, row)
+            yield Row(str(change), change, _design_figures(row), True, ROUNDED_CACHE)
 
 
 def front_rows(result):

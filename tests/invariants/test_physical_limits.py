@@ -81,7 +81,7 @@ def test_verdict_and_advice_stay_within_the_machines(number):
         fix.model.design for fix in (answer._decision.fix, *answer._decision.search.alternatives) if fix is not None
     ]
     if number % 9 == 0:
-        designs += [choice.evaluation.model.design for choice in optimize_machines(plan).choices]
+        designs += [plan.replace(**change).design for change in optimize_machines(plan).changes]
         if (best := optimize(plan)).found:
             designs.append(best.design)
     assert [of_design(tables, design) for design in designs] == [[]] * len(designs)

@@ -10,6 +10,7 @@ from verdicts import advised_change
 
 import scalemodel as sm
 from scalemodel.plan import evaluate, explore, optimize, pareto
+from scalemodel.plan.search.designs.cluster_search import ClusterSearch, safe_options
 
 ORDERS = ROOT / "tests/data/starter/orders.toml"
 
@@ -60,10 +61,10 @@ def test_older_functions_take_a_plan(plan):
     assert evaluate(plan).to_dict() == plan.evaluate().to_dict()
     assert explore(plan).title == plan.explore().title == explore(plan.options, plan.workload, plan.targets).title
     assert optimize(plan).title == plan.optimize().title
-    space = plan.optimize().space
+    space = ClusterSearch.of(plan, None, None, {}, safe_options).space
     of_space = optimize(space, plan.workload, plan.targets)
-    designs = of_space.designs + len(plan.evaluate().options)  # a plan's search includes the options of its verdict
-    assert optimize(plan).title == of_space.title.replace(f"of {of_space.designs} designs", f"of {designs} designs")
+    designs = len(space) + len(plan.evaluate().options)  # a plan's search includes the options of its verdict
+    assert optimize(plan).title == of_space.title.replace(f"of {len(space)} designs", f"of {designs} designs")
     aims = ("cost", "read_p99")
     assert pareto(plan, objectives=aims).table.equals(pareto(space, plan.workload, plan.targets, aims).table)
     with pytest.raises(TypeError, match="the workload is missing"):

@@ -55,7 +55,7 @@ def test_no_number_of_nodes_shortens_a_round_trip():
     assert failure(answer)[3] > 0.135
     assert answer._decision.fix is None
     assert "write p99" in answer._advice_sentences
-    assert plan.explore().kept.empty
+    assert plan.explore().table.query("broken == ''").empty
     assert not plan.optimize().found
 
 
@@ -205,7 +205,7 @@ def test_a_search_index_spreads_over_regions_of_different_sizes():
 def test_a_provider_has_more_zones_than_the_plan_names():
     plan = cluster("spanner", 2_000, 0.8, {"zones": {"a": 2, "b": 4}, "capacity": 8_000})
     assert len(plan.design.topology) == sum(plan.design.sizes[0])
-    assert len(plan.explore(progress=False).kept) > 0
+    assert len(plan.explore(progress=False).table.query("broken == ''")) > 0
 
 
 def test_the_forecast_of_a_service_that_loses_its_only_node():

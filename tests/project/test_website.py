@@ -70,7 +70,7 @@ def test_plans_and_their_results_are_documented_with_their_taught_names(site):
     _, pages = site
     members = {".".join(name.split(".")[-2:]) for page in pages.values() for name in page.ids}
     assert {"Plan.replace", "Evaluation.headroom", "Forecast.steps", "Headroom.alert_rate"} <= members
-    assert {"SystemOptimum.found", "SystemFront.now", "Explanation.to_frame"} <= members
+    assert {"Designs.found", "Designs.changes", "Explanation.to_frame"} <= members
     assert members.isdisjoint({"Plan.with_values", "Plan.ask", "Evaluation.limit", "Forecast.numbers"})
 
 

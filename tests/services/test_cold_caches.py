@@ -95,7 +95,7 @@ def test_partial_cache_loss_is_reported_even_if_a_cold_cache_is_safe():
 
 def test_minimum_sizing_does_not_shrink_a_cache(pages):
     """It has 92% hits with 3 nodes; one node could answer as many requests, but keeps a third of the items."""
-    best = pages.optimize().system
+    best = pages.optimize().best.system
     assert best.parts["pages"].nodes == 3
     assert best.parts["products"].nodes < 6
 

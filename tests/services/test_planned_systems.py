@@ -29,7 +29,7 @@ def test_uptime_and_downtime_give_the_same_availability():
 
 def test_minimum_sizing_also_shrinks_replicated_stores():
     """A replica of each key in each of three zones: three nodes, which do 15,000 operations for 100 requests."""
-    best = shop().optimize()
+    best = shop().optimize().best
     assert best.system.parts["orders"].nodes == 3
     assert best.holds
 

@@ -101,7 +101,7 @@ def test_more_replicas_than_nodes_get_their_nodes_and_fewer_are_a_tradeoff(path)
 
 def test_an_invalid_value_rules_out_only_its_combination(path):
     designs = read_plan(path).explore(**{"db.machine": ["m7a.large", "m7a.lrage"]})
-    (line,) = designs.ruled_out
+    (line,) = designs._report.infeasible
     assert "m7a.lrage" in line
     assert designs.change["stores.db.machine"] == "m7a.large"
 
@@ -152,7 +152,7 @@ def test_the_front_starts_at_the_optimum_and_every_design_passes(path):
         answer = plan.replace(**change).evaluate()
         assert answer.holds
         assert answer.cost == pytest.approx(cost)
-    points = front.table[list(front.objectives)].to_numpy()
+    points = front.table[["cost", "GET / p99", "unavailability"]].to_numpy()
     assert all((one < other).any() for one, other in product(points, points) if (one != other).any())
     assert front.plot().get_ylabel() == "GET / p99"
 

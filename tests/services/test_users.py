@@ -237,7 +237,7 @@ def test_users_of_a_store_that_is_down(callers):
     answer = found.evaluate()
     assert failure(answer) == overloaded("db", "a node lost", math.inf)
     assert list(advised_change(answer).values()) == [2]
-    assert found.optimize().system.parts["db"].nodes == 2
+    assert found.optimize().best.system.parts["db"].nodes == 2
     zone = found.headroom().to_frame().set_index("down").loc["zone"]
     assert (zone["first"], zone.users) == ("db has no node left", 0)
 

@@ -65,13 +65,10 @@ if TYPE_CHECKING:
     from .plan import read_plan as read_plan
     from .report.sliders import interactive as interactive
     from .search.comparison.comparing import compare as compare
-    from .search.designs.exploration import Exploration as Exploration
+    from .search.designs.designs import Designs as Designs
     from .search.designs.exploration import explore as explore
-    from .search.designs.optimum import Optimum as Optimum
     from .search.designs.optimum import optimize as optimize
-    from .search.designs.pareto_front import Front as Front
     from .search.designs.pareto_front import pareto as pareto
-    from .search.sweeps.robust import Hedge as Hedge
     from .search.sweeps.robust import optimize_robust as optimize_robust
     from .search.sweeps.sensitivity import Tornado as Tornado
     from .search.sweeps.sensitivity import sensitivity as sensitivity

@@ -131,7 +131,7 @@ def test_above_the_advised_disk_usage_the_verdict_warns_and_never_shrinks_the_cl
     assert (
         answer._decision.advised_design.nodes
         == optimize(given).design.nodes
-        == explore(given, cache=[0]).kept["nodes"].min()
+        == explore(given, cache=[0]).table.query("broken == ''")["nodes"].min()
         == enough
     )
     stated = given.with_values({"targets.disk": 0.8}).evaluate()
@@ -156,7 +156,7 @@ def test_a_primary_that_more_nodes_do_not_help_gets_a_larger_machine():
 @pytest.mark.weekly
 def test_the_best_machines_match_an_exhaustive_search():
     given = plan("cassandra", 15_000, 0.5, 5 * 10**8, "2 kB", 6, "Standard_L8s_v3", iops=3000, disk_bandwidth=125e6)
-    every = explore(given, machine=["*"]).kept.sort_values("cost")
+    every = explore(given, machine=["*"]).table.query("broken == ''").sort_values("cost")
     ranked = optimize_machines(given).to_frame()
     assert ranked["cost"].tolist() == pytest.approx(every["cost"][:3].tolist())
     assert set(ranked["limited_by"]) <= {"disk operations", "disk bandwidth", "disk space"}

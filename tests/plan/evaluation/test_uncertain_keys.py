@@ -146,7 +146,7 @@ def test_large_objects_keep_the_robust_optimum_from_halving_a_cluster():
     assert simulate_scenarios(plan.with_values({"cluster.nodes": 3})).kept == pytest.approx(0.65, abs=0.02)
     result = optimize_robust(plan)
     assert result.design.nodes > 6
-    assert simulate_scenarios(plan.with_values(result.change)).kept == pytest.approx(result.kept, abs=0.01)
+    assert simulate_scenarios(plan.with_values(result.change)).kept == pytest.approx(result.probability, abs=0.01)
 
 
 def test_a_budget_that_the_traffic_often_exceeds_is_not_met_robustly():
@@ -164,5 +164,5 @@ def test_the_recovery_target_is_judged_at_the_load_of_the_horizon():
     plan = uncertain_plan(changes | {"explore.replicas": [3]}, **{"workload.rate": (19_999, 20_000, 20_001)})
     grown = optimize_robust(plan.with_values({"workload.growth": "100%"}), worlds=8)
     doubled = uncertain_plan(changes, **{"workload.rate": (39_999, 40_000, 40_001)})
-    assert grown.worlds["needed"].tolist() == simulate_scenarios(doubled, 8).table["needed"].tolist()
+    assert grown.design.nodes == simulate_scenarios(doubled, 8).table["needed"].max()  # 95% of 8 scenarios are all
     assert grown.design.nodes > optimize_robust(plan, worlds=8).design.nodes

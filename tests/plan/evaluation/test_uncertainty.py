@@ -127,13 +127,12 @@ def test_the_robust_optimum_matches_an_exhaustive_search():
         explore={"machine": MACHINES, "replicas": [3, 5]},
         targets=TARGETS | {"tolerate": "node"},  # of five copies in three racks, one may have three
     )
-    worlds, costs, alone = 40, {}, np.full(40, np.inf)
+    worlds, costs = 40, {}
     for design in given.space:
         rates = Scenarios.of(given, worlds).drawn["workload.rate"]
         worlds_alone = [given.with_values({"workload.rate": float(rate)}).workload for rate in rates]
         needed = np.array([fewest_nodes(design, workload, given.targets) for workload in worlds_alone])
         costs[design.machine, design.replicas] = design.price * np.sort(needed)[35]
-        alone = np.minimum(alone, design.price * needed)
     found = optimize_robust(given, confidence=0.9, worlds=worlds)
     assert found.found
     assert found.cost == pytest.approx(min(costs.values()))
@@ -141,9 +140,7 @@ def test_the_robust_optimum_matches_an_exhaustive_search():
     machines, replicas = found.table["machine"], found.table["replicas"]
     by_hand = dict(zip(zip(machines, replicas, strict=True), found.table["cost"], strict=True))
     assert by_hand == pytest.approx(costs, rel=0.1)
-    assert found.worlds["cost"].to_numpy() == pytest.approx(alone, rel=0.1)
-    assert (found.worlds["needed"] <= found.design.nodes).mean() == found.kept >= 0.9
-    assert found.to_frame()["overspent"].iloc[0] == pytest.approx(found.cost - np.sort(alone)[1], rel=0.05)
+    assert found.probability >= 0.9
 
 
 @pytest.mark.weekly
@@ -195,15 +192,12 @@ def test_the_closest_design_is_reported_if_none_reaches_the_confidence():
         plan(workload__alpha=1.1, targets={"utilisation": "70 %"}, explore={"replicas": [3, 5]}), worlds=64
     )
     assert not hot.found
-    assert hot.kept < 0.95
+    assert hot.probability < 0.95
     assert says(hot.title, snapshot("No design meets all targets in {} of {} scenarios. Closest ("), "95%", 64)
-    assert says(hot.regret, snapshot("infeasible at any node count"))
     dear = optimize_robust(plan(targets=TARGETS | {"cost": 10}), worlds=64)
     assert says(dear.title, snapshot("within {}/year. Cheapest that meets the other targets: "), "$10")
-    assert (
-        optimize_robust(plan(), objective="nodes", worlds=64).cost
-        == optimize_robust(plan(), objective="nodes", worlds=64).design.nodes
-    )
+    smallest = optimize_robust(plan(), objective="nodes", worlds=64)
+    assert smallest.cost == pytest.approx(plan().with_values(smallest.change).evaluate().cost)
 
 
 def test_the_command_optimises_robustly_if_inputs_are_uncertain(tmp_path):
@@ -215,7 +209,6 @@ def test_the_command_optimises_robustly_if_inputs_are_uncertain(tmp_path):
     answer = CliRunner().invoke(main, ["optimize", str(file), "--confidence", "90 %"])
     assert answer.exit_code == 0, answer.output
     assert says(answer.output, snapshot("meets all targets in {}"), 9)
-    assert "In a low-demand scenario" in answer.output
     assert says(" ".join(answer.output.split()), snapshot("The current design ({} nodes, {} replicas, QUORUM, "), 12, 3)
     strict = json.loads(CliRunner().invoke(main, ["optimize", str(file), "--json"]).output)
     assert strict["kept"] >= 0.95
@@ -226,12 +219,12 @@ def test_the_command_optimises_robustly_if_inputs_are_uncertain(tmp_path):
 
 
 @pytest.mark.slow
-def test_the_robust_optimum_shows_its_regret():
+def test_the_robust_optimum_is_compared_with_the_current_design():
     found = optimize_robust(plan(), worlds=64)
-    assert found.plot().get_title() == snapshot("Regret of this design")
-    assert found.current_kept == simulate_scenarios(plan(), 64).kept
-    assert found.now in " ".join(str(found).split())
-    assert "overspent" in found._repr_html_()
+    assert found.plot().get_title() == found.best.plot().get_title()
+    assert found.hedge.current_kept == simulate_scenarios(plan(), 64).kept
+    assert "The current design (" in " ".join(str(found).split())
+    assert "The current design (" in found._repr_html_()
     assert repr(found) == f"<{found.title}>"
 
 

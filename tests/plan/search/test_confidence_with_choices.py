@@ -1,4 +1,4 @@
-"""`optimize` keeps its confidence beside choices, an executor or a store, and still returns an `Optimum`."""
+"""`optimize` keeps its confidence beside choices, an executor or a store."""
 
 import json
 import math
@@ -8,9 +8,9 @@ from functools import cache
 
 import pytest
 
-from scalemodel.plan import Optimum, Plan
+from scalemodel.plan import Designs, Plan
 from scalemodel.plan.search.designs.cluster_search import MAX_DESIGNS
-from scalemodel.plan.search.sweeps import hedged_optimum
+from scalemodel.plan.search.sweeps import robust
 
 CAPACITY = 1000
 NODE_PRICE = 100
@@ -51,15 +51,14 @@ def test_no_executor_gives_no_warning():
 def test_each_attribute_keeps_its_type():
     optimum = at_99_percent()
     medians = plan_with().optimize(replicas=[1])
-    assert isinstance(optimum, Optimum)
-    for name in ("best", "space", "designs", "now", "comparison", "binding", "found", "change", "current", "title"):
+    assert isinstance(optimum, Designs)
+    for name in ("best", "design", "cost", "table", "found", "change", "current", "title"):
         assert type(getattr(optimum, name)) is type(getattr(medians, name)), name
     assert optimum.design.nodes == optimum.change["cluster.nodes"] == nodes_for(2.326)
-    assert optimum.binding.target == "utilisation"
     assert optimum.best.cost == NODE_PRICE * optimum.design.nodes
-    assert json.loads(json.dumps(optimum.to_dict())).keys() >= medians.to_dict().keys()
-    assert optimum.to_dict()["kept"] == optimum.hedge.kept >= 0.99
-    assert str(pickle.loads(pickle.dumps(optimum))) == str(optimum) == str(optimum.hedge)
+    assert json.loads(json.dumps(optimum.to_dict())).keys() >= medians.to_dict().keys() - {"now"}
+    assert optimum.to_dict()["kept"] == optimum.hedge.kept == optimum.probability >= 0.99
+    assert str(pickle.loads(pickle.dumps(optimum))) == str(optimum)
 
 
 def test_the_size_for_the_medians_is_not_recommended():
@@ -99,7 +98,7 @@ def test_the_limit_on_designs_is_that_of_a_search_without_a_confidence(monkeypat
     def stop(*_, limit, **options):
         raise StopIteration(limit)
 
-    monkeypatch.setattr(hedged_optimum, "hedge_of", stop)
+    monkeypatch.setattr(robust, "_search", stop)
     with pytest.raises(StopIteration) as caught:
         plan_with().optimize(confidence=0.9, **arguments)
     assert caught.value.value == limit

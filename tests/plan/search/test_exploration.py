@@ -4,6 +4,7 @@ import math
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
+import pandas as pd
 import pytest
 from inline_snapshot import snapshot
 from small_plans import even, orders
@@ -29,6 +30,10 @@ from scalemodel.plan.cluster_model.wording.wording import first_broken
 from scalemodel.workload import Uniform, Workload
 
 SMALL = {"workload__rate": 30_000, "workload__alpha": 0.8, "targets": {"read_p99": "20 ms", "utilisation": "70 %"}}
+
+
+def shown_table(designs):
+    return pd.DataFrame(designs._report.columns)
 
 
 def one_by_one(design, workload, targets, most=400):
@@ -122,30 +127,30 @@ def test_the_first_row_is_the_current_cluster_with_its_cost_and_missed_targets()
     found = explore(plan.design, plan.workload, plan.targets, replicas=[3, 5], consistency=["ONE"])
     assert len(found.table) == 2, "programs count on one row for each design that was explored"
     first, missed = (
-        found.in_words.iloc[0],
+        shown_table(found).iloc[0],
         "read p99 exceeds 20 ms at peak; the busiest node exceeds 70% utilisation at the mean load",
     )
     assert (first[""], first["nodes"], first["consistency"]) == ("now", "6", "LOCAL_QUORUM")
-    assert (found.in_words[""] == "now").sum() == 1
-    assert found.now["cost"] == pytest.approx(Model(plan.design, plan.workload).cost)
+    assert (shown_table(found)[""] == "now").sum() == 1
+    assert found.to_dict()["now"]["cost"] == pytest.approx(Model(plan.design, plan.workload).cost)
     assert missed_targets(plan.evaluate()) == {"read_p99", "utilisation"}
-    assert first["missed targets"] == found.now["broken"] == missed
+    assert first["missed targets"] == found.to_dict()["now"]["broken"] == missed
     assert all(missed in " ".join(text.split()) for text in (str(found), found._repr_html_()))
 
 
 def test_a_cluster_that_meets_its_targets_misses_none():
     plan = orders(**SMALL)
     found = explore(plan.design, plan.workload, plan.targets, replicas=[3])
-    assert (found.now["broken"], found.now["survives"]) == ("", "a zone")
-    assert "missed targets" not in found.in_words
+    assert (found.to_dict()["now"]["broken"], found.to_dict()["now"]["survives"]) == ("", "a zone")
+    assert "missed targets" not in shown_table(found)
     best = optimize(plan.design, plan.workload, plan.targets, replicas=[3])
-    assert best.comparison["nodes"].tolist() == ["36", str(best.design.nodes)]
+    assert shown_table(best)["nodes"].tolist() == ["36", str(best.design.nodes)]
     assert "now" in str(best)
 
 
 def test_a_single_zone_misses_the_target_to_tolerate_a_zone_failure():
     plan = even(cluster__zones=1, targets={"tolerate": "zone"})
-    assert "single zone" in explore(plan.design, plan.workload, plan.targets, zones=[3]).now["broken"]
+    assert "single zone" in explore(plan.design, plan.workload, plan.targets, zones=[3]).to_dict()["now"]["broken"]
 
 
 @pytest.mark.slow
@@ -178,7 +183,7 @@ def test_a_stated_price_is_shown_without_a_currency():
     found = explore(plan.design, plan.workload, plan.targets, replicas=[3])
     assert "USD" not in str(found)
     assert "$" not in str(found)
-    assert "node cost (a year)" in found.in_words, "the column name of released versions"
+    assert "node cost/year" in shown_table(found)
     assert found.plot().get_xlabel() == "node cost (per year)"
 
 
@@ -187,10 +192,10 @@ def test_the_optimum_is_the_cheapest_of_all_designs():
     plan = orders(**SMALL, cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge", "operations_per_vcpu": 2865})
     how = {"replicas": [2, 3], "machine": ["i4i.large", "i4i.xlarge", "m7a.2xlarge"], "cache": [0, 10**6]}
     best = optimize(plan.design, plan.workload, plan.targets, **how)
-    table = explore(plan.design, plan.workload, plan.targets, **how).kept
+    table = explore(plan.design, plan.workload, plan.targets, **how).table.query("broken == ''")
     assert Model(best.design, plan.workload).cost == pytest.approx(table["cost"].min())
     assert best.found
-    assert best.binding.target == "utilisation"
+    assert "Limiting factor: busiest node utilisation" in best.title
 
 
 def test_the_closest_design_is_reported_if_none_meets_the_targets():

@@ -5,6 +5,8 @@ from types import SimpleNamespace
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan, optimize_robust, sensitivity
 from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios
@@ -95,8 +97,9 @@ def test_each_component_of_a_system_has_its_own_ranges():
 
 def test_the_optimum_is_the_smallest_allowed_size_that_carries_the_load():
     best = even(explore={"nodes": [6, 9, 12], "replicas": [1, 2]}).replace(zones=3).optimize(objective="nodes")
-    assert (best.design.nodes, best.design.replicas, best.designs) == (9, 1, 6)
-    assert best.binding is not None
+    assert (best.design.nodes, best.design.replicas) == (9, 1)
+    assert says(best.title, snapshot("Fewest nodes of {} designs: "), 6)
+    assert "Limiting factor: busiest node utilisation" in best.title
 
 
 @pytest.mark.parametrize(
@@ -126,8 +129,8 @@ def test_a_front_ignores_gains_below_5_percent_but_keeps_the_cheapest_design():
     points = [(100, 50), (102, 40), (120, 39), (130, 30), (133, 20)]
     rows = [{"cost": cost, "p99": p99} for cost, p99 in points]
     candidates = [Candidate(row, lambda: SimpleNamespace(is_within_budget=True, sized_for={})) for row in rows]
-    table, _ = non_dominated(candidates, ("cost", "p99"), dict)
-    assert table["cost"].tolist() == [100, 102, 133]
+    front = non_dominated(candidates, ("cost", "p99"), dict)
+    assert [row["cost"] for row in front.rows] == [100, 102, 133]
 
 
 def test_a_front_orders_designs_by_their_exact_costs_and_prices_none_that_its_bound_rules_out():
@@ -136,8 +139,8 @@ def test_a_front_orders_designs_by_their_exact_costs_and_prices_none_that_its_bo
         return Candidate({"cost": bound, "p99": p99}, lambda: proposal, exact_cost)
 
     candidates = [candidate(90, 50, lambda: 103), candidate(95, 50, lambda: 100), candidate(120, 60, pytest.fail)]
-    table, _ = non_dominated(candidates, ("cost", "p99"), dict)
-    assert table["cost"].tolist() == [100]
+    front = non_dominated(candidates, ("cost", "p99"), dict)
+    assert [row["cost"] for row in front.rows] == [100]
 
 
 def on_machines(folder, prices, **tables):
@@ -164,20 +167,16 @@ def uncertain(tmp_path):
     return on_machines(tmp_path, {2: 1000, 5: 2310}, workload=workload, explore={"machine": ["m2", "m5"]})
 
 
-def test_the_robust_design_and_its_regret_are_quantiles_of_the_scenarios(uncertain):
+def test_the_robust_design_is_a_quantile_of_the_scenarios(uncertain):
     hedge = optimize_robust(uncertain, confidence=0.75, worlds=32)
-    regret = hedge.to_frame()
-    nodes = np.ceil(2 * hedge.worlds["workload.rate"].to_numpy() / [[1200], [3000]])
+    nodes = np.ceil(2 * Scenarios.of(uncertain, 32).drawn["workload.rate"] / [[1200], [3000]])
     costs = nodes * [[1000], [2310]]
     robust_costs = np.sort(costs)[:, 23]
     best = robust_costs.argmin()
     assert (hedge.design.machine, hedge.cost, hedge.found) == (["m2", "m5"][best], robust_costs[best], True)
-    assert (hedge.kept, hedge.current_kept) == ((costs[best] <= hedge.cost).mean(), (nodes[0] <= 12).mean())
+    assert hedge.probability == (costs[best] <= hedge.cost).mean()
+    assert hedge.hedge.current_kept == (nodes[0] <= 12).mean()
     assert hedge.table["cost"].tolist() == sorted(robust_costs)
-    assert hedge.worlds["cost"].tolist() == costs.min(axis=0).tolist()
-    hindsight = np.sort(costs.min(axis=0))[[1, 15, 30, 31]]
-    assert regret["cost"].tolist() == hindsight.tolist()
-    assert regret["overspent"].tolist() == np.maximum(hedge.cost - hindsight, 0).tolist()
 
 
 def test_the_screen_raises_its_bounds_to_within_3_percent_of_the_nodes_needed(uncertain):
@@ -187,7 +186,7 @@ def test_the_screen_raises_its_bounds_to_within_3_percent_of_the_nodes_needed(un
     bounds = []
     while not sizes.is_exact[0]:
         bounds.append(sizes.nodes[0].copy())
-        sizes.refine(0, slice(None))
+        sizes.refine(0, max_open=0)
     assert [bound.max() for bound in bounds[:3]] == [1, 2, 3]
     assert bounds[-1].tolist() == np.ceil(needed / 1.03).tolist()
     assert sizes.nodes[0].tolist() == np.ceil(needed).tolist()
@@ -204,4 +203,5 @@ def test_each_scenario_pays_for_its_own_data(volume):
     nodes = sizes.nodes[0, objects.argmax()]
     assert nodes == (math.ceil(objects.max() / (0.9 * 4e8)) if volume else 1)  # by default, a disk fills to 90%
     certain = plan.with_values({"workload.objects": round(objects.max()), "cluster.nodes": int(nodes)})
-    assert sizes.costs[0, objects.argmax()] == pytest.approx(certain.evaluate().cost, rel=0.001)
+    cost = sizes.node_prices[0] * nodes + sizes.other_costs[0, objects.argmax()]
+    assert cost == pytest.approx(certain.evaluate().cost, rel=0.001)

@@ -62,8 +62,8 @@ def test_every_search_marks_the_option_that_evaluate_recommends(results, command
     fields = json.loads(json.dumps(result.to_dict(), allow_nan=False))
     assert fields["found"]
     assert fields["options"] == [option.to_dict() for option in result.options]
-    assert fields["moves"] == result.moves
-    assert {"nodes", "cache", "volume", "machine family"} <= set(result.moves)
+    assert fields["moves"] == result.options.moves
+    assert {"nodes", "cache", "volume", "machine family"} <= set(result.options.moves)
     assert re.search(f"(>|Recommended, as the least disruptive option:) {evaluation.recommended.label}", str(result))
     assert evaluation.recommended.label in result._repr_html_()
 
@@ -80,7 +80,7 @@ def test_the_search_of_all_machines_marks_the_same_option(results):
     plan = results[0]
     result = optimize_machines(plan)
     assert result.recommended == plan.evaluate().recommended
-    assert result.choices[0].change in [option["change"] for option in result.to_dict()["options"]]
+    assert result.change in [option["change"] for option in result.to_dict()["options"]]
 
 
 @pytest.mark.weekly

@@ -143,7 +143,7 @@ def test_nodes_are_added_until_more_survive_a_zone_failure(now, enough):
     assert advised_change(answer) == {"services.api.nodes": enough}
     assert plan.with_values(advised_change(answer)).evaluate().holds
     assert not plan.with_values({"services.api.nodes": enough - 1}).evaluate().holds
-    assert plan.optimize().system.parts["api"].nodes == enough
+    assert plan.optimize().best.system.parts["api"].nodes == enough
 
 
 @pytest.mark.weekly
@@ -427,7 +427,7 @@ def test_a_store_grows_by_its_shards_or_zones(store, step):
     assert (nodes - store["nodes"]) % step == 0
     assert plan.with_values({key: nodes}).evaluate().holds
     assert not plan.with_values({key: nodes - step}).evaluate().holds
-    assert plan.optimize().holds
+    assert plan.optimize().best.holds
 
 
 def test_a_system_that_costs_too_much():
@@ -447,7 +447,7 @@ def test_a_system_that_costs_too_much():
         cheap.explore().title, snapshot("{} nodes (now {}) are enough to meet all targets except the cost"), 3, 6
     )
     assert starts_with(
-        cheap.optimize().notes[0], snapshot("Cheapest design that meets all targets except the cost: {} nodes"), 3
+        cheap.optimize().title, snapshot("Cheapest design that meets all targets except the cost: {} nodes"), 3
     )
 
 
@@ -460,8 +460,8 @@ def test_the_cheapest_design_may_have_more_nodes():
         services={"a": node | {"price": 5_000, "calls": ["b"]}, "b": node | {"price": 500}},
     )
     dear, many = plan.optimize(), plan.optimize("nodes")
-    assert dear.notes[0] == "Cheapest design that meets all targets: 29 nodes (now 24), 73,000/year."
-    assert many.notes[0] == "Smallest design that meets all targets: 27 nodes (now 24), 76,500/year."
+    assert dear.title.endswith("Cheapest design that meets all targets: 29 nodes (now 24), 73,000/year")
+    assert many.title.endswith("Smallest design that meets all targets: 27 nodes (now 24), 76,500/year")
     designs = plan.explore().to_frame().set_index("design")
     assert designs.loc[["cheapest", "fewest nodes"], "cost"].tolist() == [73_000, 76_500]
     with pytest.raises(ValueError, match=r"the objective must be 'cost' or 'nodes' \(got 'size'\)"):

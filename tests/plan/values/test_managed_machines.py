@@ -259,7 +259,7 @@ def test_local_disks_are_not_limited_by_the_old_volume_and_state_their_tradeoff(
 @pytest.mark.slow
 def test_no_search_goes_below_the_vendors_minimum():
     cassandra = plan("cassandra", "m6i.xlarge", nodes=6, rate=5000)
-    designs = [choice.evaluation.model.design for choice in optimize_machines(cassandra).choices]
+    designs = [cassandra.replace(**change).design for change in optimize_machines(cassandra).changes]
     assert min(design.node.usable_memory for design in designs) > 8e9
     choices = cassandra.with_values({"explore.machine": ["c6g.large", "m6g.large"]})
     assert choices.optimize().change["cluster.machine"] == "c6g.large"

@@ -1,9 +1,8 @@
 """Format costs with their currency and scope, and format headroom and relative changes."""
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable
 
-from ..._base.lazy import pd
 from ..cluster_model.state.bill import STATED_PRICE, price_basis
 from ..cluster_model.state.costs import billed_by_units, billed_on_demand, currency_of
 from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK
@@ -57,17 +56,6 @@ def _column_label(evaluation: Evaluation | None) -> str:
 def cost_column(costs: Iterable[float], evaluation: Evaluation | None) -> dict[str, list[str]]:
     """Return a column of costs for a table, by its display label."""
     return {_column_label(evaluation): [money(cost, _currency(evaluation)) for cost in costs]}
-
-
-def unit_name(evaluation: Evaluation | None) -> str:
-    """Return the unit of costs as it appears in column names, which programs look up."""
-    return unit_of(evaluation) if _currency(evaluation) else "a year"
-
-
-def named_frame(columns: Mapping[str, Sequence[str]], evaluation: Evaluation | None) -> "pd.DataFrame":
-    """Return formatted columns as a DataFrame, with the costs under their column name."""
-    name = f"{'node cost' if of_nodes_only(evaluation) else 'cost'} ({unit_name(evaluation)})"
-    return pd.DataFrame(columns).rename(columns={_column_label(evaluation): name})
 
 
 def cost_scope_note(evaluation: object) -> str:

@@ -22,6 +22,9 @@ from ...evaluation.json_fields import finite
 from ...evaluation.verdict_parts import breaches
 from ...values.text import share_text
 
+Row = dict[str, Any]
+"""The choices and the figures of one design, by column."""
+
 FIGURES = ("cost", "utilisation", "read_p99", "write_p99", "stale_reads", "unavailability")
 """Columns with the figures of a design, in base units, at peak load."""
 
@@ -127,28 +130,28 @@ def nodes_text(row: Mapping[Any, Any], unit: str = "") -> str:
 def formatted_columns(
     rows: Sequence[Mapping[Any, Any]],
     choices: Sequence[str],
-    current: Evaluation | None,
-    current_row: Mapping[str, Any] | None = None,
+    current: Evaluation,
+    current_row: Mapping[str, Any],
+    *,
     nodes: bool = True,
 ) -> dict[str, list[str]]:
     """Return the formatted columns of a table of designs, with `current_row` on top. Empty columns are left out.
 
     `current` determines the currency and the terms. `nodes` is false if a provider chooses the node count.
     """
-    if current_row is not None:
-        rows = [current_row, *rows]
-        choices = [name for name in choices if len(distinct_values(rows, name)) > 1]
+    rows = [current_row, *rows]
+    choices = [name for name in choices if len(distinct_values(rows, name)) > 1]
 
     def is_known(name: str) -> bool:
         return any(not math.isnan(row[name]) for row in rows)
 
-    columns = {"": [NOW_LABEL] + [""] * (len(rows) - 1)} if current_row is not None else {}
+    columns = {"": [NOW_LABEL] + [""] * (len(rows) - 1)}
     columns |= {name: [choice_label(name, row[name]) for row in rows] for name in choices}
     if nodes:
         columns["nodes"] = [nodes_text(row) for row in rows]
     if is_known("cost"):
         columns |= cost_column((row["cost"] for row in rows), current)
-    utilisation_heading = {} if current is None else {"utilisation": busiest_term(current.model.design)}
+    utilisation_heading = {"utilisation": busiest_term(current.model.design)}
     for name, column_heading in (COLUMN_LABELS | utilisation_heading).items():
         if is_known(name):
             columns[column_heading] = [_figure_text(name, row[name], current) for row in rows]
@@ -165,9 +168,9 @@ def formatted_columns(
     return columns
 
 
-def _figure_text(name: str, value: float, current: Evaluation | None) -> str:
+def _figure_text(name: str, value: float, current: Evaluation) -> str:
     if name == "utilisation" and math.isfinite(value):
-        return share_text(value, None if current is None else current.targets.utilisation)
+        return share_text(value, current.targets.utilisation)
     return MEASURES[name].text(_none_if_nan(value))
 
 

@@ -1,14 +1,14 @@
 """The best machines of a cloud for a plan, and what limits each design."""
 
 import math
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
+from functools import partial
 from typing import Any, NamedTuple
 
 from ...._base import check as _check
-from ...._base.lazy import pd
-from ...._base.terminal import wrap
 from ...._planner.checks import missed_checks, without_cost
-from ....display import Shown, format_share
+from ...._planner.fix import Fix
+from ....display import format_share
 from ....errors import InputError
 from ...cluster_model.checks.targets import MEASURES
 from ...cluster_model.design.design import Design
@@ -24,14 +24,17 @@ from ...cluster_model.state.state import Model
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.evaluate import evaluate
 from ...evaluation.figures import amount, cost_scope_note
+from ...file.descriptions.cluster_description import ClusterDescription
 from ...file.descriptions.plan_type import cluster_plan
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon
 from ...values.text import counted, listed, money
-from .cluster_figures import design_table
+from ...values.tradeoffs import tradeoffs
 from .cluster_search import ClusterSearch, candidates
+from .design_report import DesignReport, change_advice
+from .designs import Designs
 from .search_options import PlanAdvice
-from .search_result import SearchResult, SearchSummary, propose_for_horizon, sized_period
+from .search_result import SearchSummary, propose_for_horizon, sized_period
 
 DESIGNS_SHOWN = 3
 
@@ -45,12 +48,12 @@ MINIMUM_SIZE_LABEL = "minimum cluster size"
 
 
 class MachineChoice(NamedTuple):
-    """A design on one machine: the keys that put it into the plan, and what keeps it from being smaller."""
+    """A design on one machine: its evaluation at today's load, its keys, and what keeps it from being smaller."""
 
     evaluation: Evaluation
-    change: dict[str, Any]
+    proposal: Fix[Any]
     limited_by: str
-    tradeoff: str = ""
+    loses_volumes: bool
 
     @property
     def row(self) -> dict[str, Any]:
@@ -67,86 +70,12 @@ class MachineChoice(NamedTuple):
             "limited_by": self.limited_by,
             "busiest_utilisation": busiest_utilisation,
             "fullest_disk": model.fullest_disk,
-            "change": self.change,
-            "tradeoffs": [self.tradeoff] if self.tradeoff else [],
+            "change": dict(self.proposal.change),
+            "tradeoffs": tradeoffs(self.proposal),
         }
 
 
-@dataclass(frozen=True, eq=False, repr=False)
-class BestMachines(SearchResult, Shown):
-    """The best designs on the machines of a cloud, the best first, beside the current plan."""
-
-    choices: tuple[MachineChoice, ...] = field(repr=False)
-    current: Evaluation = field(repr=False)
-    objective: str
-    horizon: str = ""
-    medians: str = ""
-    _search_summary: SearchSummary = field(default_factory=SearchSummary, repr=False)
-
-    @property
-    def title(self) -> str:
-        """The best design and its cost."""
-        if not self.choices:
-            return "No machine meets all targets with any number of nodes. Run `scalemodel evaluate` to see the cause"
-        best = self.choices[0].evaluation
-        criterion = "Fewest nodes" if self.objective == "nodes" else "Cheapest"
-        if self.horizon:
-            criterion += f" for {self.horizon}"
-        design = best.model.design
-        return f"{criterion}: {counted(design.nodes, 'node')} of {design.machine}, {amount(best.cost, best)}"
-
-    @property
-    def _chosen_evaluation(self) -> Evaluation:
-        return self.choices[0].evaluation if self.choices else self.current
-
-    def _repr_html_(self) -> str:
-        return super()._repr_html_() + self._warnings_html
-
-    def to_frame(self) -> "pd.DataFrame":
-        """Return one row for each design."""
-        return pd.DataFrame([choice.row for choice in self.choices])
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return the evaluation of the best design, or of today's if there is none, and the rows of all designs."""
-        change = self.choices[0].change if self.choices else {}
-        return self._chosen_evaluation.to_dict() | {
-            "title": self.title,
-            "found": bool(self.choices),
-            "change": change,
-            "tradeoffs": self.choices[0].row["tradeoffs"] if self.choices else [],
-            "designs": [choice.row for choice in self.choices],
-            **self.options.to_dict(),
-        }
-
-    def __str__(self) -> str:
-        if not self.choices:
-            return "\n".join(map(wrap, [self.title, *self._warning_texts]))
-        best = self.choices[0]
-        current_model = self.current.model
-        rows = [choice.row for choice in self.choices]
-        currency = best.evaluation._decision.words.currency
-        table = {
-            "machine": [row["machine"] for row in rows],
-            "nodes": [f"{row['nodes']:,}" for row in rows],
-            "hardware": [money(row["hardware_cost"], currency) for row in rows],
-            "total": [money(row["cost"], currency) for row in rows],
-            "utilisation": [format_share(round(row["busiest_utilisation"], 2)) for row in rows],
-            "limited by": [row["limited_by"] for row in rows],
-        }
-        size = f"{counted(current_model.design.nodes, 'node')} of {current_model.design.machine}"
-        verdict_verb = "meets" if self.current.holds else "misses"
-        current_text = f"The current design ({size}, {amount(current_model.cost, self.current)})"
-        notes = (
-            "Costs are per year, at today's load. Hardware means nodes and volumes.",
-            f"{current_text} {verdict_verb} its targets.",
-            "" if best.tradeoff else _local_disk_note(self.choices),
-            cost_scope_note(best.evaluation),
-            self.medians,
-        )
-        return self._report(self.title, design_table(table), notes, details=best.evaluation._resource_notes)
-
-
-def optimize_machines(description: BaseDescription, objective: str = "cost") -> BestMachines:
+def optimize_machines(description: BaseDescription, objective: str = "cost") -> Designs:
     """Search the cloud of a plan's machine, or its own price list, with the plan's replicas, consistency and cache."""
     _check.one_of(objective, "the objective", ("cost", "nodes"))
     plan = cluster_plan(description, "--machines")
@@ -157,26 +86,32 @@ def optimize_machines(description: BaseDescription, objective: str = "cost") -> 
     targets = within_advised_fill(cluster.model, cluster.stated_targets)
     search = ClusterSearch(Space(cluster.design, nodes=plan.space.nodes), cluster.workload, targets)
     choices = []
-    proposals = []
     for design in _best_designs(search, by_nodes=objective == "nodes"):
         candidate = search.model(design)
         proposal = propose_for_horizon(plan, machine_change(plan.design, design) | dict(candidate.resized(cluster)))
         if proposal is not None and proposal.is_within_budget:
             evaluation = replace(evaluate(plan._varied(proposal.change)), _origin=current._caveats)
-            tradeoff = machine_tradeoff(plan.design, design)
-            choices.append(MachineChoice(evaluation, dict(proposal.change), _limited_by(candidate), tradeoff))
-            proposals.append(
-                replace(proposal, remedies=tuple(design_changes(plan.design, design, plan.workload).values()))
+            remedies = tuple(design_changes(plan.design, design, plan.workload).values())
+            choice = MachineChoice(
+                evaluation,
+                replace(proposal, remedies=remedies),
+                limited_by=_limited_by(candidate),
+                loses_volumes=bool(machine_tradeoff(plan.design, design)),
             )
+            choices.append(choice)
     advice = PlanAdvice(plan, MOVES_BY_SETTING["machine"])
-    summary = SearchSummary(next(iter(proposals), None), find_options=advice.options)
-    return BestMachines(
-        choices=tuple(choices),
+    proposals = tuple(choice.proposal for choice in choices)
+    summary = SearchSummary(proposals[0] if proposals else None, find_options=advice.options)
+    best = choices[0].evaluation if choices else None
+    rows = [choice.row for choice in choices]
+    return Designs(
+        cost=None if best is None else best.cost,
+        best=best,
         current=current,
-        objective=objective,
-        horizon=sized_period(plan),
-        medians=plan.medians,
-        _search_summary=summary,
+        _summary=summary,
+        _find_rows=rows.copy,
+        _write_report=partial(_report, plan, current, summary, choices, objective),
+        _runners_up=proposals[1:],
     )
 
 
@@ -231,12 +166,6 @@ def _scores(
     return scores
 
 
-def _local_disk_note(choices: tuple[MachineChoice, ...]) -> str:
-    """Name the designs that move the data from volumes to local disks."""
-    names = [choice.evaluation.model.design.machine for choice in choices if choice.tradeoff]
-    return f"With {listed(names, 'or')}, {LOCAL_DISK_TRADEOFF}." if names else ""
-
-
 def _limited_by(cluster: ClusterModel) -> str:
     """Name the resource or the target that one step fewer nodes would exceed."""
     design = cluster.design
@@ -252,3 +181,54 @@ def _limited_by(cluster: ClusterModel) -> str:
     if name == "disk":
         return smaller_cluster.model.space
     return MEASURES[name].words if name in MEASURES and name != "without_quorum" else "failure tolerance"
+
+
+def _report(
+    plan: ClusterDescription, current: Evaluation, summary: SearchSummary, choices: list[MachineChoice], objective: str
+) -> DesignReport:
+    """Describe the best designs, and the current one."""
+    rows = [choice.row for choice in choices]
+    if not choices:
+        title = "No machine meets all targets with any number of nodes. Run `scalemodel evaluate` to see the cause"
+        return DesignReport(title=title, advice=[], plot=current.plot, json_fields={"designs": []}, evaluation=current)
+    best = choices[0].evaluation
+    criterion = "Fewest nodes" if objective == "nodes" else "Cheapest"
+    if period := sized_period(plan):
+        criterion += f" for {period}"
+    currency = best._decision.words.currency
+    return DesignReport(
+        title=f"{criterion}: {_size_and_cost(best)}",
+        advice=change_advice(summary),
+        plot=best.plot,
+        columns={
+            "machine": [row["machine"] for row in rows],
+            "nodes": [f"{row['nodes']:,}" for row in rows],
+            "hardware": [money(row["hardware_cost"], currency) for row in rows],
+            "total": [money(row["cost"], currency) for row in rows],
+            "utilisation": [format_share(round(row["busiest_utilisation"], 2)) for row in rows],
+            "limited by": [row["limited_by"] for row in rows],
+        },
+        notes=[
+            "Costs are per year, at today's load. Hardware means nodes and volumes.",
+            f"The current design ({_size_and_cost(current)}) {'meets' if current.holds else 'misses'} its targets.",
+            _local_disk_note(choices),
+            cost_scope_note(best),
+            plan.medians,
+        ],
+        details=best._resource_notes,
+        json_fields={"designs": rows},
+        evaluation=best,
+    )
+
+
+def _size_and_cost(evaluation: Evaluation) -> str:
+    design = evaluation.model.design
+    return f"{counted(design.nodes, 'node')} of {design.machine}, {amount(evaluation.cost, evaluation)}"
+
+
+def _local_disk_note(choices: list[MachineChoice]) -> str:
+    """Name the designs that move the data from volumes to local disks, unless the best one's trade-off says so."""
+    names = [choice.evaluation.model.design.machine for choice in choices if choice.loses_volumes]
+    if not names or choices[0].loses_volumes:
+        return ""
+    return f"With {listed(names, 'or')}, {LOCAL_DISK_TRADEOFF}."

@@ -3,39 +3,36 @@
 import math
 from collections.abc import Sequence
 from concurrent.futures import Executor
-from dataclasses import dataclass, field, replace
-from functools import cached_property
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ...._planner.checks import Check, Target, holds, missed_checks
-from ....display import Shown, html_table, small
 from ....workload import Workload
 from ...cluster_model.checks.targets import MEASURES, Targets, measure_of
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.search_space import Space
 from ...cluster_model.moves.changes import cache_size_text
 from ...cluster_model.moves.sizes import MAX_NODES, by_region, least_nodes, min_valid_size, when_idle
-from ...cluster_model.wording.wording import MissedTarget, first_broken
+from ...cluster_model.wording.wording import first_broken
 from ...evaluation.cluster_evaluation import Evaluation
-from ...evaluation.evaluate import evaluate
-from ...evaluation.figures import cost_scope_note, cost_with_scope, named_frame
-from ...evaluation.json_fields import checks_json
+from ...evaluation.figures import cost_scope_note, cost_with_scope
 from ...values.note import NoteTexts, notes_behind, of_kind
 from ...values.text import counted, joined, listed
 from .cluster_figures import (
-    AT_PEAK_NOTE,
+    Row,
     formatted_columns,
     json_row,
     row_of,
     shown_choices,
-    table_and_notes,
 )
-from .cluster_search import ClusterSearch, safe_options
+from .cluster_search import BEST_TITLE, ClusterSearch, safe_options
+from .design_report import DesignReport, change_advice, superlative
+from .designs import Designs
 from .exploration import describe_designs
-from .search_result import PricedSearchResult, SearchSummary, keys_text
+from .search_result import SearchSummary, keys_text
 from .stored_search import with_origin
 
 if TYPE_CHECKING:
@@ -43,8 +40,6 @@ if TYPE_CHECKING:
 
 MAX_CLOSEST_DESIGNS = 50
 """The number of designs among which the closest is chosen, if none meets all targets."""
-
-BEST_TITLE = "Best design"
 
 SAME_MISS_FACTOR = 1.05
 """Designs whose worst figures differ by less than this factor miss a target equally."""
@@ -59,165 +54,6 @@ def design_text(design: Design) -> str:
     return f"{nodes}{counted(design.replicas, 'replica')}, {design.consistency}{cache}"
 
 
-@dataclass(frozen=True, eq=False, repr=False)
-class Optimum(PricedSearchResult, Shown):
-    """The best design of a space.
-
-    Attributes
-    ----------
-    best : Evaluation
-        The evaluation of the best design, or of the closest one if no design meets all targets.
-    space : Space
-        The base design and the choices that were searched.
-    objective : {"cost", "nodes"}
-        The value that was minimised.
-    designs : int
-        The number of designs compared, counting each allowed node count.
-    """
-
-    best: Evaluation = field(repr=False)
-    space: Space = field(repr=False)
-    objective: str
-    designs: int
-    _search_summary: SearchSummary = field(default_factory=SearchSummary, repr=False)
-    _failed_checks: bool = field(default=False, repr=False)
-
-    @property
-    def design(self) -> Design:
-        """The best design."""
-        return self.best.model.design
-
-    @property
-    def found(self) -> bool:
-        """Whether the best design meets all targets."""
-        return self.best.holds and not self._failed_checks
-
-    @cached_property
-    def binding(self) -> MissedTarget | None:
-        """The target that fewer nodes would miss, and where; None if the fewest allowed nodes are enough."""
-        design = self.design
-        fewer_nodes = design.nodes - design.step
-        if fewer_nodes < min_valid_size(design):
-            return None
-        return first_broken(replace(design, nodes=fewer_nodes), self.best.model.workload, self.best.targets)
-
-    @cached_property
-    def current(self) -> Evaluation:
-        """The evaluation of the current cluster."""
-        return evaluate(self.space.design, self.best.model.workload, self.best.targets, title="The current cluster")
-
-    @property
-    def decision(self) -> str:
-        """The design and its cost; where none meets all targets, also what the closest one misses."""
-        cost = cost_with_scope(self.best.model.cost, self.best)
-        design = ", ".join(filter(None, [design_text(self.design), cost]))
-        if self.found:
-            is_smallest = self.objective == "nodes" and not self._search_summary.pays_for_safety
-            criterion = "Fewest nodes" if is_smallest else self._superlative
-            scope = f"of {self.designs:,} designs" if self.designs > 1 else "design"
-            return f"{criterion} {scope}: {design}"
-        no_design_text = (
-            f"None of the {self.designs:,} designs meets" if self.designs > 1 else "The only design does not meet"
-        )
-        return f"{no_design_text} all targets. Closest: {design}. Missed: {self._missed_targets}"
-
-    @property
-    def _missed_targets(self) -> str:
-        """The targets that the best design misses, with the first value that does."""
-        first_misses = {check.target: check for check in reversed(self.best._decision.shown_checks) if check.missed}
-        if not first_misses:
-            return "a target in the full evaluation of the plan" if self.best.holds else "failure tolerance"
-        words = self.best._decision.words
-        return listed(
-            f"{measure_of(self.design, target.metric.name).words} ({words.value(first_misses[target])})"
-            for target in reversed(first_misses)
-        )
-
-    @property
-    def title(self) -> str:
-        """The design, its cost, and the target that keeps it from being smaller."""
-        if not self.found or self.binding is None:
-            return self._search_summary.horizon + self.decision
-        return f"{self._search_summary.horizon}{self.decision}. Limiting factor: {self._limiting_factor(self.binding)}"
-
-    def to_dict(self) -> dict[str, Any]:
-        """Return the best design's evaluation, the current cluster and the change as JSON-compatible values."""
-        return (
-            self._recommendation
-            | self.best.to_dict()
-            | self.options.to_dict()
-            | {"title": self.title, "now": json_row(self.now)}
-        )
-
-    @property
-    def _advice_text(self) -> list[str]:
-        """The change and its trade-offs, or else an option outside the space that is cheaper than today's design."""
-        if self.change or (option := self._cheaper_option) is None or option._fix._write_safety_lost:
-            return super()._advice_text
-        return [f"Outside these designs, a change to {option.label} is cheaper: set {keys_text(option.change)}."]
-
-    @property
-    def _chosen_evaluation(self) -> Evaluation:
-        return self.best
-
-    def _limiting_factor(self, binding: MissedTarget) -> str:
-        if binding.target not in MEASURES:
-            return "failure tolerance"
-        measure = measure_of(self.design, binding.target)
-        return f"{measure.words} {binding.situation.when if measure.per_situation else ''}".strip()
-
-    @property
-    def now(self) -> dict[str, Any]:
-        """The current cluster as a row of `Exploration.table`."""
-        return row_of(self.current, self.space.choices)
-
-    @property
-    def _columns(self) -> dict[str, list[str]]:
-        choices = shown_choices(self.space, [self.design])
-        current_row, best = (row_of(evaluation, choices) for evaluation in (self.current, self.best))
-        return formatted_columns([best], choices, self.best, current_row, nodes=not self.design.splits)
-
-    @property
-    def comparison(self) -> "pd.DataFrame":
-        """A formatted table of the current cluster and the best design."""
-        return named_frame(self._columns, self.best)
-
-    def to_frame(self) -> "pd.DataFrame":
-        """Return the targets of the best design, one row per situation.
-
-        Returns
-        -------
-        DataFrame
-            A row for each target in each situation in which it applies. The columns are ``promise`` (the name of the
-            target), ``situation``, ``asked`` (the limit), ``got`` (the value) and ``kept`` (whether the target is met).
-            Latencies are in seconds, the cost is per year, and the other values are fractions.
-        """
-        return pd.DataFrame(checks_json(self.best._decision))
-
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
-        """Draw the share of each limit that the best design uses.
-
-        Parameters
-        ----------
-        ax : Axes, optional
-            The matplotlib axes to draw on. By default, a new figure is created.
-        """
-        return self.best.plot(ax)
-
-    def _repr_html_(self) -> str:
-        notes = joined(AT_PEAK_NOTE, cost_scope_note(self.best), *self._remarks)
-        table = html_table(pd.DataFrame(self._columns), self.title)
-        return f"{table}{small(notes)}{self._options_html}\n{self.best._repr_html_()}"
-
-    def __str__(self) -> str:
-        table, notes = table_and_notes(
-            self._columns, self._search_summary.load, has_cheaper_option=self._cheaper_option is not None
-        )
-        best = self.best
-        details = [*notes, cost_scope_note(best), best._qualified_finding, *best._note_texts]
-        return self._report(self.title, table, (), details=details)
-
-
 def optimize(
     space: "Design | Space | ClusterDescription",
     workload: Workload | None = None,
@@ -227,7 +63,7 @@ def optimize(
     executor: Executor | Any | None = None,
     store: str | Path | None = None,
     **choices: Sequence[Any],
-) -> Optimum:
+) -> Designs:
     """Find the cheapest design of a search space that meets all targets.
 
     Designs are sized in the order of a lower bound of their cost, until that exceeds the best found. For a plan without
@@ -256,7 +92,7 @@ def optimize(
 
     Returns
     -------
-    Optimum
+    Designs
         `found` says whether a design meets all targets. `design` is the best one, or else the closest, and `best` is
         its evaluation. `cost` is per year. For a plan, `change` is the best design as keys for `Plan.replace`.
 
@@ -291,8 +127,7 @@ def optimize(
             _closest_design(search, ranked_designs[:MAX_CLOSEST_DESIGNS], objective), BEST_TITLE
         )
     elif advice is not None and advice.is_fix(proposal):
-        model = proposal.sized_for
-        evaluation = evaluate(model.design, model.workload, model.stated_targets, title=BEST_TITLE)
+        evaluation = search.evaluation_of(proposal)
     else:
         evaluation = search.evaluation(proposal.sized_for.design, BEST_TITLE)
     summary = search.summary(proposal, advice, objective=objective)
@@ -300,13 +135,13 @@ def optimize(
         plan_notes = () if proposal is None else search.plan._varied(proposal.change).notes
         risks = NoteTexts.of(of_kind(notes_behind(plan_notes), "risk"))
         evaluation = replace(evaluation, notes=risks, _stated=search.plan.value, _origin=summary.caveats)
-    return Optimum(
+    return Designs(
+        cost=summary.cost,
         best=evaluation,
-        space=search.space,
-        objective=objective,
-        designs=design_count,
-        _search_summary=summary,
-        _failed_checks=proposal is None,
+        current=search.current,
+        _summary=summary,
+        _find_rows=partial(_rows, search.space, evaluation),
+        _write_report=partial(_report, search, summary, evaluation, design_count),
     )
 
 
@@ -358,3 +193,78 @@ def _trial_sizes(search: ClusterSearch, design: Design) -> set[int]:
     large_size = min(4 * least_nodes(design, search.workload, search.targets.least), MAX_NODES)
     large_size = math.ceil(large_size / design.step) * design.step
     return {design.nodes, max(min(large_size, design.placing.most_nodes or large_size), design.nodes)}
+
+
+def _rows(space: Space, best: Evaluation) -> list[Row]:
+    return [row_of(best, shown_choices(space, [best.model.design]))]
+
+
+def _report(search: ClusterSearch, summary: SearchSummary, best: Evaluation, design_count: int) -> DesignReport:
+    """Describe the best design beside the current cluster."""
+    design = best.model.design
+    current = search.current
+    choices = shown_choices(search.space, [design])
+    current_row = row_of(current, choices)
+    other_choices = set(choices) - set(search.space.choices)  # which an option of the verdict has changed
+    now = {name: value for name, value in current_row.items() if name not in other_choices}
+    return DesignReport(
+        title=summary.horizon + _decision(summary, best, design_count),
+        advice=_advice(summary),
+        plot=best.plot,
+        columns=formatted_columns([row_of(best, choices)], choices, best, current_row, nodes=not design.splits),
+        compares_figures=True,
+        cost_note=cost_scope_note(best),
+        details=[best._qualified_finding, *best._note_texts],
+        json_fields={"now": json_row(now)},
+        evaluation=best,
+        shows_checks=True,
+    )
+
+
+def _decision(summary: SearchSummary, best: Evaluation, design_count: int) -> str:
+    """Write the design and its cost, with the target that keeps it from being smaller or those that it misses."""
+    design = ", ".join(filter(None, [design_text(best.model.design), cost_with_scope(best.model.cost, best)]))
+    if summary.winner is None:
+        subject = f"None of the {design_count:,} designs meets" if design_count > 1 else "The only design does not meet"
+        return f"{subject} all targets. Closest: {design}. Missed: {_missed_targets(best)}"
+    is_smallest = summary.objective == "nodes" and not summary.pays_for_safety
+    criterion = "Fewest nodes" if is_smallest else superlative(summary)
+    scope = f"of {design_count:,} designs" if design_count > 1 else "design"
+    decision = f"{criterion} {scope}: {design}"
+    factor = _limiting_factor(best)
+    return f"{decision}. Limiting factor: {factor}" if factor else decision
+
+
+def _missed_targets(closest: Evaluation) -> str:
+    """Name the targets that a design misses, each with the first value that does."""
+    first_misses = {check.target: check for check in reversed(closest._decision.shown_checks) if check.missed}
+    if not first_misses:
+        return "a target in the full evaluation of the plan" if closest.holds else "failure tolerance"
+    words = closest._decision.words
+    return listed(
+        f"{measure_of(closest.model.design, target.metric.name).words} ({words.value(first_misses[target])})"
+        for target in reversed(first_misses)
+    )
+
+
+def _limiting_factor(best: Evaluation) -> str:
+    """Name the target that fewer nodes would miss, and where. Empty if the fewest possible nodes are enough."""
+    design = best.model.design
+    fewer_nodes = design.nodes - design.step
+    if fewer_nodes < min_valid_size(design):
+        return ""
+    missed = first_broken(replace(design, nodes=fewer_nodes), best.model.workload, best.targets)
+    if missed is None:
+        return ""
+    if missed.target not in MEASURES:
+        return "failure tolerance"
+    measure = measure_of(design, missed.target)
+    return joined(measure.words, missed.situation.when if measure.per_situation else "")
+
+
+def _advice(summary: SearchSummary) -> list[str]:
+    """Write the change. If today's design is the best of the space, name a cheaper and equally safe one outside it."""
+    option = None if summary.change else summary.cheaper_option
+    if option is None or option._fix._write_safety_lost:
+        return change_advice(summary)
+    return [f"Outside these designs, a change to {option.label} is cheaper: set {keys_text(option.change)}."]

@@ -1,50 +1,35 @@
-"""Check the keys of a design as a changed plan, and report the best design of a search with its trade-offs.
+"""Check the keys of a design as a changed plan, and record the best design of a search.
 
 A search recommends only a proposal: a `Fix` that `propose_for_horizon` returns.
-`SearchResult` is the base class of the search results that recommend one.
 """
 
-from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from ...._base.terminal import bullet, wrap
 from ...._io.toml import toml
 from ...._planner.fix import Fix
 from ...._planner.interface import Change, keys_of_remedies
 from ...._planner.sizing import resize
-from ....display import small
 from ....errors import InputError
 from ...evaluation.caveats import Caveats
-from ...evaluation.display.option_table import options_html, options_text
 from ...evaluation.display.wording import with_unit
 from ...evaluation.evaluate import evaluate
 from ...evaluation.observations import fix_with_context
 from ...evaluation.options import Option, Options
-from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon, plan_outlook
 from ...forecasting.wording import provisional_basis
-from ...values.note import Note, texts_of, updated
-from ...values.text import joined, listed
+from ...values.note import Note
 from ...values.tradeoffs import tradeoffs
 from .search_options import proposal_rank
 
 MAX_SIZING_ROUNDS = 4
 """The number of times that a changed plan is checked and resized before its design is rejected."""
 
-MAX_LINES = 40
-"""The lines of a result's text, beyond which optional notes are left out."""
-
 SHORT_LIVED_TEXT = "No design lasts until the horizon. "
 """The start of a title whose design is the one that lasts longest."""
-
-MORE_NOTES = "`scalemodel evaluate` on the changed plan shows more notes."
-
-RISKY_SAVING_NOTE = "A {} design can lose acknowledged writes that the plan keeps, so it is not chosen."
-
-OPTIONS_HEADING = "Options (> marks the recommended one):"
 
 MAX_PROPOSALS = 50
 """The number of designs in one search that are checked as a changed plan file."""
@@ -126,6 +111,8 @@ class SearchSummary:
         What the search minimises.
     caution : str
         The sentence before the change, if a node that is faster than its lower bound would need less.
+    misses_confidence : bool
+        Whether the best design misses a target in too many scenarios of the uncertain inputs.
     """
 
     proposal: Fix[Any] | None = None
@@ -138,6 +125,29 @@ class SearchSummary:
     doubts: tuple[Note, ...] = ()
     objective: str = "cost"
     caution: str = ""
+    misses_confidence: bool = False
+
+    @property
+    def winner(self) -> Fix[Any] | None:
+        """The best design, if it meets all targets including the cost and the confidence."""
+        if self.proposal is None or not self.proposal.is_within_budget or self.misses_confidence:
+            return None
+        return self.proposal
+
+    @property
+    def change(self) -> dict[str, Any]:
+        """The keys of the winner."""
+        return {} if self.winner is None else dict(self.winner.change)
+
+    @property
+    def cost(self) -> float | None:
+        """The cost per year of the winner, at the load of the search."""
+        return None if self.winner is None else self.winner.sized_for.cost
+
+    @property
+    def tradeoffs(self) -> list[str]:
+        """The trade-offs of the winner."""
+        return [] if self.winner is None else tradeoffs(self.winner)
 
     @property
     def pays_for_safety(self) -> bool:
@@ -153,6 +163,17 @@ class SearchSummary:
         """The options, which are searched on first use."""
         best = self.proposal if self.proposal is not None and self.proposal.is_within_budget else None
         return Options() if self.find_options is None else self.find_options(best)
+
+    @property
+    def cheaper_option(self) -> Option | None:
+        """The first option that costs less than the winner, which is only the best of the search's own space."""
+        if self.cost is None:
+            return None
+        for option in self.options:
+            cost = option._fix.sized_for.cost
+            if cost and cost < self.cost:
+                return option
+        return None
 
     def cost_of(self, option: Option) -> float | None:
         """Return the cost per year of an option at the load of the search."""
@@ -175,174 +196,6 @@ def load_of(plan: BaseDescription, *, lasts_horizon: bool = True) -> str:
     """Name the later load that a search sizes a plan for. Empty for today's load."""
     period = at_horizon(plan)[1].removeprefix("the next ")
     return period and (f"the load in {period}" if lasts_horizon else "the load that the best design is sized for")
-
-
-class SearchResult:
-    """The result of a search, which recommends its best design."""
-
-    _search_summary: SearchSummary
-
-    _has_table_of_options = True
-
-    @property
-    def _recommended(self) -> Fix[Any] | None:
-        proposal = self._search_summary.proposal
-        return proposal if proposal is not None and proposal.is_within_budget else None
-
-    @property
-    def change(self) -> dict[str, Any]:
-        """The best design as keys for `plan.replace`. Empty if the plan is already the best, or if no design passes."""
-        return {} if self._recommended is None else dict(self._recommended.change)
-
-    @property
-    def tradeoffs(self) -> list[str]:
-        """The trade-offs of the best design."""
-        return [] if self._recommended is None else tradeoffs(self._recommended)
-
-    @property
-    def options(self) -> Options:
-        """The changes that meet all targets, as `Options`. The recommended one is first.
-
-        The best design is among them. The list is empty if the search was given a `Design` and not a plan.
-        """
-        return self._search_summary.options
-
-    @property
-    def recommended(self) -> Option | None:
-        """The least disruptive option. If the plan needs a change, it is the one that `evaluate` recommends."""
-        return self.options.recommended
-
-    @property
-    def moves(self) -> list[str]:
-        """The names of the moves among which the best design was chosen."""
-        return self.options.moves
-
-    def _is_best_design(self, option: Option) -> bool:
-        return self._recommended is not None and option.change == self.change
-
-    @property
-    def _recommendation(self) -> dict[str, Any]:
-        """The best design, the options and the doubts for JSON."""
-        fields = {"found": self._recommended is not None} | proposal_fields(self._recommended) | self.options.to_dict()
-        summary = self._search_summary
-        return fields if summary.caveats is None else fields | summary.caveats.input_fields(summary.doubts)
-
-    @property
-    def _chosen_evaluation(self) -> Verdict[Any] | None:
-        """The evaluation of the design that the result is about. None for a list of designs."""
-        return None
-
-    @property
-    def _warning_texts(self) -> list[str]:
-        """The files and the doubts of the plan, and the risks of a chosen design."""
-        summary = self._search_summary
-        if (chosen := self._chosen_evaluation) is not None:
-            notes = [*chosen._caveats.on_input, *chosen._caveats.risks]
-        else:
-            notes = [] if summary.caveats is None else summary.caveats.on_input
-        return texts_of(updated(notes, summary.doubts))
-
-    @property
-    def _warnings_html(self) -> str:
-        return "".join(map(small, self._warning_texts))
-
-    @property
-    def _shown_options(self) -> Options | None:
-        """The options, priced for the load of the search. None without a table, or if the best design is alone."""
-        if not self._has_table_of_options:
-            return None
-        options = self.options
-        if not options or (len(options) == 1 and self._recommended is not None):
-            return None
-        rows = (replace(option, cost=self._search_summary.cost_of(option)) for option in options)
-        return Options(rows, currency=options.currency, counts_nodes=options.counts_nodes)
-
-    @property
-    def _cheaper_option(self) -> Option | None:
-        """The first option that costs less than the best design of the search's own space."""
-        best = self._recommended
-        if best is None or best.sized_for.cost is None:
-            return None
-        max_cost = best.sized_for.cost
-        return next((option for option in self.options if (option._fix.sized_for.cost or max_cost) < max_cost), None)
-
-    @property
-    def _superlative(self) -> str:
-        """The word for the best design by cost. It is not "Cheapest" above a cheaper option."""
-        return "Cheapest" if self._cheaper_option is None and not self._search_summary.pays_for_safety else "Best"
-
-    @property
-    def _cost_basis(self) -> str:
-        """The sentence that names the load of all costs, if it is not today's."""
-        load = self._search_summary.load
-        headroom_clause = "" if self._shown_options is None else ", and the options' headroom is today's"
-        return load and f"Costs are for {load}{headroom_clause}."
-
-    @property
-    def _options_html(self) -> str:
-        return "" if self._shown_options is None else f"\n{options_html(self._shown_options)}"
-
-    @property
-    def _moves_note(self) -> str:
-        return f"The search could change these settings: {listed(self.moves)}." if self.moves else ""
-
-    @property
-    def _change_heading(self) -> str:
-        return "Change"
-
-    @property
-    def _advice_text(self) -> list[str]:
-        """The change and its trade-offs."""
-        change = f"{self._change_heading}: {keys_text(self.change)}." if self.change else ""
-        tradeoffs = f"Trade-off: {'; '.join(self.tradeoffs)}." if self.tradeoffs else ""
-        comparative = "smaller" if self._search_summary.objective == "nodes" else "cheaper"
-        risky_saving = RISKY_SAVING_NOTE.format(comparative) if self._search_summary.pays_for_safety else ""
-        return list(filter(None, [self._search_summary.caution, change, tradeoffs, risky_saving]))
-
-    @property
-    def _remarks(self) -> list[str]:
-        """The change, its trade-offs, and the notes."""
-        return [*self._advice_text, *filter(None, [self._cost_basis, self._moves_note]), *self._search_summary.notes]
-
-    def _report(
-        self, title: str, table: str, notes: Iterable[str], infeasible: Iterable[str] = (), details: Iterable[str] = ()
-    ) -> str:
-        """Format a result for a terminal: the decision, the change, the warnings, the options, the table and the notes.
-
-        `details` are further notes, which are shown as far as the text fits a screen.
-        """
-        load = self._search_summary.load
-        paragraphs = joined(f"{title}.", self._cost_basis), *self._advice_text, *self._warning_texts
-        blocks = ["\n".join(wrap(text, others="  ") for text in paragraphs)]
-        if self._shown_options is not None:
-            blocks.append(f"{OPTIONS_HEADING}\n{options_text(self._shown_options)}")
-        blocks.append(f"Under {load}:\n{table}" if load and table else table)
-        all_notes = dict.fromkeys((self._moves_note, *notes, *self._search_summary.notes))
-        for heading, items in (("Infeasible:", infeasible), ("Notes:", all_notes)):
-            if bullets := [bullet(item) for item in items if item]:
-                blocks.append("\n".join([heading, *bullets]))
-        text = "\n\n".join(filter(None, blocks))
-        shown_texts = {"", *paragraphs, *all_notes}
-        return _with_details(text, [bullet(note) for note in dict.fromkeys(details) if note not in shown_texts])
-
-
-def _with_details(text: str, bullets: list[str]) -> str:
-    """Append as many notes as fit a screen, and say where the others are."""
-    for count in range(len(bullets), -1, -1):
-        pointer = [bullet(MORE_NOTES)] if count < len(bullets) else []
-        longer_text = "\n".join([text, *bullets[:count], *pointer])
-        if longer_text.count("\n") < MAX_LINES:
-            return longer_text
-    return text
-
-
-class PricedSearchResult(SearchResult):
-    """The result of a search that has no other cost than that of its best design."""
-
-    @property
-    def cost(self) -> float | None:
-        """The cost per year of the best design. None if it is unknown, or if no design passes."""
-        return None if self._recommended is None else self._recommended.sized_for.cost
 
 
 def proposal_fields(proposal: Fix[Any] | None) -> dict[str, Any]:

@@ -1,7 +1,7 @@
 """The figures by which designs of a whole system are compared."""
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from ...._io.toml import toml
@@ -14,6 +14,7 @@ from ...system_model.figures import time_text
 from ...system_model.measurements import UTILISATION
 from ...system_model.model import SystemModel
 from ...values.text import money
+from .cluster_figures import NOW_LABEL, Row
 from .system_search import nodes_of
 
 MAX_REQUESTS_SHOWN = 4
@@ -61,17 +62,19 @@ def figure_text(column: str, value: float, currency: str = "") -> str:
     return time_text(value)
 
 
-def figure_columns(rows: Sequence[Mapping[Any, Any]], current: SystemEvaluation) -> dict[str, list[str]]:
-    """Return the formatted columns of some designs."""
+def choice_columns(rows: Sequence[Row], keys: Iterable[str], current: SystemEvaluation) -> dict[str, list[str]]:
+    """Return the formatted columns of the chosen keys and of `system_figures`. The first row is the current system."""
+    columns = {"": [NOW_LABEL] + [""] * (len(rows) - 1)}
+    columns |= {key.partition(".")[2]: [_choice_text(row[key]) for row in rows] for key in keys}
     headings = {"nodes": "nodes", "cost": "cost/year", "utilisation": "utilisation"}
     headings |= {name: "slowest p99" if name == "p99" else name for name in latency_columns(current.system)}
     known_columns = [name for name in headings if not all(math.isnan(row[name]) for row in rows)]
     currency = current._decision.words.currency
-    columns = {headings[name]: [figure_text(name, row[name], currency) for row in rows] for name in known_columns}
+    columns |= {headings[name]: [figure_text(name, row[name], currency) for row in rows] for name in known_columns}
     return columns | {"availability": [availability_text(1 - row["unavailability"]) for row in rows]}
 
 
-def choice_text(value: Any) -> str:
+def _choice_text(value: Any) -> str:
     """Write a chosen value for a table. A key that the plan does not set has its default."""
     if value is None:
         return "default"

@@ -2,11 +2,9 @@
 
 import math
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import partial
-from typing import Any
 
-from ...._base.lazy import pd
 from ...._planner.situations import Lost
 from ....errors import InputError
 from ....services.components import System
@@ -14,12 +12,12 @@ from ...evaluation.verdict_parts import breaches
 from ...system_model.model import SystemModel
 from ...system_model.sizes import sizes_of
 from ...values.text import listed
-from .cluster_figures import NOW_LABEL
-from .pareto_front import SIZE_FACTORS, Candidate, Front, Row, check_objectives, non_dominated
-from .search_result import horizon_of
+from .design_report import DesignReport
+from .designs import Designs
+from .pareto_front import SIZE_FACTORS, Candidate, Front, check_objectives, front_report, non_dominated
+from .search_result import SearchSummary, horizon_of
 from .system_figures import (
-    choice_text,
-    figure_columns,
+    choice_columns,
     figure_text,
     latency_columns,
     p99_name,
@@ -30,51 +28,7 @@ from .system_search import Combination, SystemSearch
 MAX_UNPRICED_NAMED = 3
 
 
-@dataclass(frozen=True, eq=False, repr=False)
-class SystemFront(Front):
-    """The Pareto-optimal designs of a whole system. A row of `table` has the choices and the figures of a design."""
-
-    _search: SystemSearch = field(kw_only=True)
-
-    @property
-    def now(self) -> Row:
-        """The current system as a row of `table`. `broken` lists the missed targets."""
-        choices = {key: self._search.plan.value(key) for key in self._search.choices}
-        return (
-            choices
-            | system_figures(self.current._decision.planned)
-            | {"broken": "; ".join(breaches(self.current._decision))}
-        )
-
-    @property
-    def _columns(self) -> dict[str, list[str]]:
-        current_row = self.now
-        rows: list[Any] = [current_row, *self.table.to_dict("records")]
-        columns = {"": [NOW_LABEL] + [""] * len(self.table)}
-        columns |= {key.partition(".")[2]: [choice_text(row[key]) for row in rows] for key in self._search.choices}
-        columns |= figure_columns(rows, self.current)
-        return columns | (
-            {"missed targets": [current_row["broken"]] + [""] * len(self.table)} if current_row["broken"] else {}
-        )
-
-    @property
-    def in_words(self) -> "pd.DataFrame":
-        """A formatted table, with the current system as the first row."""
-        return pd.DataFrame(self._columns)
-
-    @property
-    def _cost_unit(self) -> str:
-        return "per year"
-
-    @property
-    def _cost_heading(self) -> str:
-        return "cost per year"
-
-    def _value_text(self, objective: str, value: float, _tick: int = 0) -> str:
-        return figure_text(objective, value, self.current._decision.words.currency)
-
-
-def system_pareto(search: SystemSearch, objectives: Sequence[str] | None = None) -> SystemFront:
+def system_pareto(search: SystemSearch, objectives: Sequence[str] | None = None) -> Designs:
     """Return the Pareto-optimal designs among the combinations of a search space, each at several sizes."""
     system = search.system
     current = search.current
@@ -94,15 +48,16 @@ def system_pareto(search: SystemSearch, objectives: Sequence[str] | None = None)
                     f"cost is unknown: set the price or machine of {unpriced_names}, or use the objective nodes"
                 )
             candidates.append(Candidate(row, partial(search.propose, combination, sized_system)))
-    table, proposals = non_dominated(candidates, objectives, system_figures)
-    summary = search.summary(proposals[0], horizon=horizon_of(search.plan))
-    return SystemFront(
-        table=table,
-        objectives=tuple(objectives),
+    front = non_dominated(candidates, objectives, system_figures)
+    summary = search.summary(front.proposals[0], horizon=horizon_of(search.plan))
+    return Designs(
+        cost=summary.cost,
+        best=search.evaluation_of(front.proposals[0], summary),
         current=current,
-        _search_summary=summary,
-        _proposals=proposals,
-        _search=search,
+        _summary=summary,
+        _find_rows=front.rows.copy,
+        _write_report=partial(_report, search, summary, front),
+        _runners_up=front.proposals[1:],
     )
 
 
@@ -125,3 +80,22 @@ def _sizes(search: SystemSearch, combination: Combination) -> Iterator[System]:
         designs.append(search.sizes.cheapest(variant, {**combination.differences, (failure, utilisation): None}))
     distinct_designs = {tuple(sizes_of(design).values()): design for design in designs if design is not None}
     yield from map(search.with_targets, distinct_designs.values())
+
+
+def _report(search: SystemSearch, summary: SearchSummary, front: Front) -> DesignReport:
+    """Describe the front of a system, below the current system."""
+    current = search.current
+    missed_targets = "; ".join(breaches(current._decision))
+    current_row = search.current_choices | system_figures(current._decision.planned) | {"broken": missed_targets}
+    columns = choice_columns([current_row, *front.rows], search.choices, current)
+    if missed_targets:
+        columns["missed targets"] = [missed_targets] + [""] * len(front.rows)
+    return front_report(
+        summary,
+        front,
+        current_row,
+        columns=columns,
+        value_text=partial(figure_text, currency=current._decision.words.currency),
+        cost_unit="per year",
+        cost_label="cost per year",
+    )

@@ -143,6 +143,16 @@ class SystemSearch:
         """The evaluation of the current system, under that demand."""
         return SystemEvaluation(self.system)
 
+    @property
+    def current_choices(self) -> dict[str, Any]:
+        """The plan's own value of each key of the search space."""
+        return {key: self.plan.value(key) for key in self.choices}
+
+    def evaluation_of(self, proposal: Fix[Any], summary: SearchSummary) -> SystemEvaluation:
+        """Return the evaluation of the best design, under the demand that it is sized for."""
+        system = replace(proposal.sized_for.system, title=self.system.title)
+        return SystemEvaluation(system, _origin=summary.caveats, _stated=self.plan._stated_value)
+
     @cached_property
     def combinations(self) -> list[Combination]:
         """All combinations of the choices. Without choices, the only one is the plan."""

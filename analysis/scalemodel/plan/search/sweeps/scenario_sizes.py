@@ -62,18 +62,13 @@ class ScenarioSizes:
             self._screens[key] = screen
             self._update(screen)
 
-    @property
-    def costs(self) -> Floats:
-        """The objective of each design in each scenario, with the nodes that it needs there."""
-        return np.round(self.node_prices[:, None] * self.nodes + self.other_costs, COST_DECIMALS)
-
-    def refine(self, index: int, scenarios: Ints | slice, max_open: int = 0) -> Ints:
+    def refine(self, index: int, max_open: int) -> Ints:
         """Raise the bounds of a design, and return the designs whose nodes have changed.
 
-        The screen goes on while more than `max_open` of these scenarios need more nodes than it has tried.
+        The screen goes on while more than `max_open` scenarios need more nodes than it has tried.
         """
         screen = self._screens[_layout_key(self.designs[index])]
-        if screen.is_open(index)[scenarios].sum() > max_open and screen.try_next_size():
+        if screen.is_open(index).sum() > max_open and screen.try_next_size():
             return self._update(screen)
         self.size_exactly(index)
         return np.array([index])
@@ -93,26 +88,6 @@ class ScenarioSizes:
         """Give every design its exact nodes."""
         for index in steps(np.flatnonzero(~self.is_exact).tolist(), "Sizing designs"):
             self.size_exactly(index)
-
-    def best_designs(self, ranks: Sequence[int] | None = None) -> Ints:
-        """Return the best design of each scenario.
-
-        With `ranks`, only the scenarios at these positions in the order of their lowest cost are certain to be right.
-        """
-        scenarios = np.arange(len(self.scenarios))
-        while True:
-            costs = self.costs
-            best_designs = costs.argmin(axis=0)
-            lowest_costs = costs[best_designs, scenarios]
-            is_uncertain = ~self.is_exact[best_designs] & np.isfinite(lowest_costs)
-            if ranks is not None:
-                known_costs = costs[self.is_exact].min(axis=0, initial=math.inf)
-                ranked_costs = np.sort(lowest_costs)[list(ranks), None]
-                is_uncertain &= ((lowest_costs <= ranked_costs) & (ranked_costs <= known_costs)).any(axis=0)
-            if not is_uncertain.any():
-                return best_designs
-            most_frequent = int(np.bincount(best_designs[is_uncertain]).argmax())
-            self.refine(most_frequent, np.flatnonzero(is_uncertain & (best_designs == most_frequent)))
 
     def _update(self, screen: "_ScenarioScreen") -> Ints:
         is_bound = ~self.is_exact[screen.indices]
