@@ -111,3 +111,12 @@ def test_a_bound_needs_its_capacity():
 
 def test_another_capacity_replaces_a_bound_without_a_contention(quiet_day):
     assert not quiet_day.plan.with_values({"cluster.capacity": 80}).design.node.has_lower_bound
+
+
+def test_arrivals_that_were_not_sustained_are_no_bound():
+    """A spike of 5 s fits into a queue, so it does not show that the node can serve its rate."""
+    rng = np.random.default_rng(0)
+    times = np.append(rng.uniform(0, 1000, 20_000), rng.uniform(500, 505, 900))
+    fit = fit_plan(Measurement(rng.lognormal(np.log(0.04), 0.5, len(times)), times))
+    assert fit.is_lower_bound
+    assert fit.tables["cluster"]["capacity"] == pytest.approx(20 + 900 / 50, rel=0.1)
