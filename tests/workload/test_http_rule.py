@@ -131,6 +131,16 @@ def test_a_status_that_no_standard_defines_is_read(tmp_path):
     assert simulate(Trace.read(saved(tmp_path, lines)), "lru", 5).hit.tolist() == [0, 1, 1, 0]
 
 
+def test_a_304_that_logs_its_headers_has_the_size_of_its_object(tmp_path):
+    path = saved(tmp_path, ["key,size,code", "/a,5000,200", "/a,310,304", "/a,290,404"], "log.csv")
+    assert Trace.read(path, status="code").sizes.tolist() == [5000, 5000, 290]
+
+
+def test_a_head_makes_the_log_one_of_http(tmp_path):
+    trace = Trace.read(saved(tmp_path, ["key,op,size", "a,PUT,9", "a,GET,9", "a,HEAD,1"], "log.csv"))
+    assert (simulate(trace, "lru", 5).hit.tolist(), trace.sizes.tolist()) == ([0, 0, 1], [9, 9, 9])
+
+
 def test_a_field_without_statuses_is_refused(tmp_path):
     path, roles = written(mixed(20), "csv", tmp_path)
     with pytest.raises(ValueError, match="is not an HTTP status"):
