@@ -56,11 +56,11 @@ if warm_up_plan := os.environ["WARM_UP_PLAN"]:
 if sys.argv[1] == "holds":
     plan = scalemodel.read_plan(sys.argv[2])
     for step in range(15):
-        plan.with_values({"workload.rate": 10_000 + 2_000 * step}).evaluate().holds
+        plan.replace(rate=10_000 + 2_000 * step).evaluate().holds
 elif sys.argv[1] == "slider":
     plan = scalemodel.read_plan(sys.argv[2])
     for rate in (50_000, 70_000, 80_000, 100_000):
-        str(plan.with_values({"workload.rate": rate}).evaluate())
+        str(plan.replace(rate=rate).evaluate())
 elif sys.argv[1] == "search":
     plan = scalemodel.read_plan(sys.argv[2])
     choices = {"nodes": range(3, 301, 3), "replicas": [2, 3, 5], "cache": [0, 10**4, 10**5, 10**6, 10**7]}

@@ -48,11 +48,11 @@ def orders() -> Plan:
 
 
 def another_rate(run: int) -> str:
-    return verdict(orders().with_values({"workload.rate": 50_000 + 100 * run}))
+    return verdict(orders().replace(**{"workload.rate": 50_000 + 100 * run}))
 
 
 def best_design(run: int) -> Any:
-    plan = orders().with_values({"workload.rate": 50_000 + 100 * run})
+    plan = orders().replace(**{"workload.rate": 50_000 + 100 * run})
     return optimize(plan.design, plan.workload, plan.targets, nodes=NODE_COUNTS, **CHOICES)
 
 

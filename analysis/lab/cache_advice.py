@@ -65,7 +65,7 @@ class CacheWorkload(NamedTuple):
         offer = offers[offers["hit_ratio"] >= self.wanted_hits].iloc[0]
         min_memory = MIN_MEMORY_FOR_MIXED_SIZES if self.is_mixed else 0
         memory = int(MiB * math.ceil(max(offer["bytes"], min_memory) / MiB))
-        state = plan.with_values({"cache.bytes": memory}).evaluate().model.under(1000)
+        state = plan.replace(**{"cache.bytes": memory}).evaluate().model.under(1000)
         return Advice(memory, state.hit_ratio, offer["bytes"] / offer["objects"])
 
 

@@ -215,7 +215,7 @@ def _join_seconds() -> float:
     workload = {"rate": 1, "data": JOIN_ROWS * JOIN_ROW_BYTES}
     bandwidth = f"{STREAM_BYTES_PER_SECOND} B/s"
     plan = _plan(RING_NODES, 3, "QUORUM", workload=workload).replace(rebalance_bandwidth=bandwidth)
-    growth = plan.moving_data().growth
+    growth = plan.moving_data()._analysis.growth
     assert growth is not None
     return float(growth.longest)
 

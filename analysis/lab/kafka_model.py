@@ -141,6 +141,6 @@ def _topic(brokers: int) -> Plan:
 def _catch_up_seconds(ingest: float) -> float:
     cluster = {"nodes": 3, "zones": 3, "capacity": 100_000, "rebalance_bandwidth": THROTTLE}
     plan = Plan.of(system="kafka", workload={"ingest": ingest, "data": BACKLOG_BYTES}, cluster=cluster)
-    failure = plan.moving_data().failure
+    failure = plan.moving_data()._analysis.failure
     assert failure is not None
     return float(failure.longest)

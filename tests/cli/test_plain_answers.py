@@ -69,7 +69,7 @@ def test_a_copy_in_a_second_region_is_a_gain():
         cluster={"nodes": 3, "zones": 3, "machine": "r6i.4xlarge", "disk": "1.5 TB"},
         consistency={"writes": "sync"},
     )
-    spread = ledger.with_values({"cluster.regions": {"eu-west-1": 2, "eu-central-1": 1}, "cluster.zones": 2})
+    spread = ledger.replace(**{"cluster.regions": {"eu-west-1": 2, "eu-central-1": 1}, "cluster.zones": 2})
     reasons = " ".join(compare({"one region": ledger, "two regions": spread}).reasons)
     assert says(reasons, snapshot("a region failure loses only the latest writes"))
 

@@ -95,7 +95,7 @@ def test_python_takes_both_names():
     assert old.targets == new.targets
     for plan in (old, new):
         assert plan.value("targets.tolerate") == plan.value("promises.survive") == "zone"
-        assert plan.with_values({"targets.tolerate": "node"}).targets.tolerate == "node"
+        assert plan.replace(**{"targets.tolerate": "node"}).targets.tolerate == "node"
 
 
 @pytest.mark.parametrize("key", ["fresh", "linearizable"])

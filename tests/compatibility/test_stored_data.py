@@ -98,7 +98,7 @@ def test_the_confidence_of_a_system_is_read_as_it_was_meant(release):
 def test_the_overhead_of_cached_objects_is_read_as_it_was_meant(release):
     plan = read_plan("overhead.toml")
     assert plan.value("cache.object_overhead") == 120
-    assert plan.design != plan.with_values({"cache.object_overhead": 0}).design
+    assert plan.design != plan.replace(**{"cache.object_overhead": 0}).design
 
 
 @releases_with("busy_topics.toml")
@@ -110,7 +110,7 @@ def test_a_busy_topic_is_read_as_it_was_meant(release):
 @releases_with("riak.toml")
 def test_products_with_borrowed_rules_are_read_as_they_were_meant(release):
     riak, memorystore, azure = (read_plan(f"{name}.toml") for name in ("riak", "memorystore", "azure"))
-    all_asked = riak.with_values({"consistency.reads": 3})
+    all_asked = riak.replace(**{"consistency.reads": 3})
     assert riak.evaluate().headroom == pytest.approx(all_asked.evaluate().headroom, rel=0.01)
     assert not memorystore.design.placing.full_coverage
     assert azure.design.placing.standbys == 1
@@ -127,7 +127,7 @@ def test_routing_and_the_fields_of_a_log_are_read_as_they_were_meant(release):
 def test_topics_and_the_size_of_a_cache_are_read_as_they_were_meant(release):
     plan = read_plan("topics.toml")
     assert (plan.value("placement.topics"), plan.value("placement.partitions")) == (4, 48)
-    assert plan.design != plan.with_values({"placement.topics": 1}).design
+    assert plan.design != plan.replace(**{"placement.topics": 1}).design
     assert read_plan("resized_cache.toml").value("cache.bytes") == 26 * GB
 
 

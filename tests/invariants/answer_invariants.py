@@ -75,7 +75,7 @@ def a_claim_about_sizes_is_true(answers):
     if resize is None or resize.disruption not in ("none", "resize") or not evaluation._decision.search.lasts_horizon:
         return
     column = answers.sized_column
-    texts = {"evaluate": str(evaluation), "compare --sized": " ".join([column.note, *column.notes])}
+    texts = {"evaluate": str(evaluation), "compare --sized": " ".join([column.note, *column._record.notes])}
     texts |= {command: answer.decision for command, answer in answers.questions.items()}
     if answers.is_thorough:
         texts["sensitivity"] = answers.plan.sensitivity()._notes[0]

@@ -104,7 +104,7 @@ def a_capped_disk_stays_a_resource(answers):
         if not use or not design.node.on_volume:
             continue
         iops = design.node.iops_limits[0]
-        plans = [plan.with_values({f"{prefix}.iops": iops * factor}) for factor in (0.1, 0.96, 1)]
+        plans = [plan.replace(**{f"{prefix}.iops": iops * factor}) for factor in (0.1, 0.96, 1)]
         headrooms = [variant.evaluate().headroom for variant in plans]
         if any(more < less - 0.01 for less, more in pairwise(headrooms)):
             yield f"more IOPS for {name} lower the headroom: {headrooms}"
@@ -146,7 +146,7 @@ def an_observed_cpu_carries_over(answers):
             continue
         other_machine = machine.replace(family, OTHER_FAMILIES[family])
         try:
-            moved_plan = plan.with_values({f"{prefix}.machine": other_machine})
+            moved_plan = plan.replace(**{f"{prefix}.machine": other_machine})
         except InputError:  # the family lacks this size
             continue
         before, after = (uses.get("CPU", uses.get("workers")) for uses in (_uses(plan, name), _uses(moved_plan, name)))
@@ -203,9 +203,9 @@ def a_question_names_its_guess(answers):
     plan = _plan(tables)
     for guess, question in pairs if answers.is_thorough else _generator(answers).sample(pairs, 2):
         key = GUESSES[guess].key
-        answer = plan.ask(question)
+        answer = plan._ask(question)
         for stated_plan in filter(None, (_with_end(tables, end) for end in _ends(plan, guess))):
-            stated_answer = stated_plan.ask(question)
+            stated_answer = stated_plan._ask(question)
             is_changed = _without_figures(stated_answer.decision) != _without_figures(answer.decision)
             is_quiet = key not in " ".join([answer.decision, *answer.reasons[:1]])
             if is_changed and is_quiet and (answer.applies or guess == "popularity"):

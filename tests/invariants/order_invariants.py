@@ -32,7 +32,7 @@ def a_needless_order_says_so(answers):
         answers.evaluation._decision.search.lasts_horizon and (other := faster_plan.evaluate().recommended) is not None
     ):
         cost = answers.at_horizon(answers.applied(answers.recommended.change)).evaluate().cost
-        other_cost = answers.at_horizon(faster_plan.with_values(other.change)).evaluate().cost
+        other_cost = answers.at_horizon(faster_plan.replace(**other.change)).evaluate().cost
         if cost and other_cost <= 0.9 * cost and not re.search(FIRST_OUTCOME_SAVES, words(answers.evaluation)):
             yield f"{other.label} is enough with a cheaper CPU, and the answer does not say so"
 
@@ -113,7 +113,7 @@ def a_question_names_its_own_defaults(answers):
     if not answers.is_cluster:
         return
     for name, key in (("moving-data", "cluster.rebalance_bandwidth"), ("failover", "risks.failovers_per_year")):
-        answer = answers.plan.ask(name)
+        answer = answers.plan._ask(name)
         caveats = " ".join(answer.caveats)
         if answer.applies and (key in caveats) != (answers.plan.value(key) is None):
             yield f"{name} is wrong about {key}: {caveats}"

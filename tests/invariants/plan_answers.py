@@ -109,7 +109,7 @@ class PlanAnswers:
         names = list(QUESTIONS if self.is_cluster else SYSTEM_QUESTIONS)
         if not self.is_thorough:
             names = random.Random(self.path.read_text(encoding="utf-8")).sample(names, 2 if self.is_cluster else 1)
-        return _unless_refused({f"ask {name}": lambda name=name: self.plan.ask(name) for name in names})
+        return _unless_refused({f"ask {name}": lambda name=name: self.plan._ask(name) for name in names})
 
     @cached_property
     def command_json(self):

@@ -79,7 +79,7 @@ def grown(plan, years_ahead, month=None):
         elif name not in timeline.lasting:
             events[name] = event
     values = {"workload.growth": 0.0, "events": events}
-    return plan.with_values(values | scaled_load(plan, load_factor) | _scaled_data(plan, data_factor))
+    return plan.replace(**(values | scaled_load(plan, load_factor) | _scaled_data(plan, data_factor)))
 
 
 def _without(table, *keys):

@@ -22,7 +22,7 @@ def shown_speeds(evaluation):
 
 def _answer(answers, name):
     try:
-        answer = answers.plan.ask(name) if answers.is_cluster else None
+        answer = answers.plan._ask(name) if answers.is_cluster else None
     except InputError:
         return None
     return answer if answer is not None and answer.applies else None
@@ -35,7 +35,7 @@ def the_priced_volume_meets_the_targets(answers):
         evaluation = plan.evaluate()
         if evaluation._decision.missed or not (speeds := shown_speeds(evaluation)):
             continue
-        stated = plan.with_values(speeds).evaluate()
+        stated = plan.replace(**speeds).evaluate()
         if stated._decision.missed:
             yield f"{speeds} are shown, and miss {stated._missed_lines}"
         if not math.isclose(stated.cost or 0.0, evaluation.cost or 0.0, rel_tol=1e-6):
@@ -52,7 +52,7 @@ def a_review_agrees_with_an_override(answers):
     changes += [{"placement.replicas": design.replicas + step} for step in (-1, 1)]
     for change in changes:
         try:
-            overridden = answers.plan.with_values(change)
+            overridden = answers.plan.replace(**change)
             written = Plan.of(**edited(answers.plan._tables, change))
         except InputError:
             continue
@@ -81,7 +81,7 @@ def an_ingest_adds_to_the_data(answers):
     if plan.design.placing.successors:
         return
     ingest = f"{plan.workload.data_bytes / 100:.0f} B per day"
-    evaluation = plan.with_values({"workload.ingest": ingest, "workload.read_fraction": None}).evaluate()
+    evaluation = plan.replace(**{"workload.ingest": ingest, "workload.read_fraction": None}).evaluate()
     if (multiple := evaluation._decision.outlook.paths.data[:, 12].min()) < 4.6:
         yield f"the data grows {multiple:.3g} times in a year"
     if not any("all ingest adds to the data" in note for note in evaluation.notes):
@@ -90,7 +90,9 @@ def an_ingest_adds_to_the_data(answers):
 
 def retries_outlast_failovers(answers):
     if answer := _answer(answers, "failover"):
-        slow_failover = answer.takeover if answer.timeline is None else answer.timeline.writing.quantile(0.98)
+        slow_failover = (
+            answer.takeover if answer._analysis.timeline is None else answer._analysis.timeline.writing.quantile(0.98)
+        )
         if answer.retry_seconds <= slow_failover:
             yield f"clients retry for {answer.retry_seconds} s, but a failover can take {slow_failover} s"
 
@@ -100,7 +102,7 @@ def absorbed_data_meets_the_disk_target(answers):
     if (
         answer
         and "can absorb" in answer.decision
-        and answer.disk_after > answers.evaluation._decision.planned.limits.disk
+        and answer._analysis.disk_after > answers.evaluation._decision.planned.limits.disk
     ):
         yield answer.decision
 

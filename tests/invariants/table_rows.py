@@ -65,7 +65,7 @@ def _meets(plan, metric, situation=None):
 
 
 def _own_timers(plan):
-    election = plan.failover().election
+    election = plan.failover()._analysis.election
     timers = plan.failover().timers.to_frame()
     is_own = (timers["heartbeat_ms"] - 1e3 * election.heartbeat).abs() < 1e-6
     return timers[is_own & ((timers["timeout_low_ms"] - 1e3 * election.low[0]).abs() < 1e-6)].iloc[0]
@@ -92,7 +92,7 @@ FIGURES = {
     "mean_p50": lambda plan: plan.leader_placement().mean_p50_now,
     "takeover": lambda plan: plan.failover().takeover,
     "leaderless": lambda plan: _own_timers(plan)["downtime_per_year_s"],
-    "losses": lambda plan, cause: plan.data_loss().now.per_year[cause],
+    "losses": lambda plan, cause: plan.data_loss()._analysis.planned_loss.per_year[cause],
     "recovery": lambda plan: plan.recovery().recovery,
     "recovers_up_to": lambda plan: plan.recovery().highest_utilisation,
 }
@@ -131,7 +131,7 @@ def token_rows(answer):
 
 
 def remedy_rows(answer):
-    situation, _ = answer.worst
+    situation, _ = answer._analysis.worst
     table = answer.parts["remedies"]
     for row in table.to_frame().join(table._formatted[["setting", "missed target"]]).to_dict("records"):
         figures = {("utilisation in", situation.name): row["busiest_percent"] / 100, "passes": _passes(row)}
@@ -152,14 +152,14 @@ def hedge_rows(answer):
 
 def level_rows(answer):
     """A store has its own names for levels, so the keys are those that the answer would propose."""
-    for level, row in zip(answer.ranked, _records(answer), strict=True):
+    for level, row in zip(answer._analysis.ranked, _records(answer), strict=True):
         figures = {f"{side}_p99": row[f"{side}_p99_ms"] / 1e3 for side in ("read", "write")}
         figures |= {"stale_reads": row["stale_reads_percent"] / 100, "passes": row["targets"] != "missed"}
         yield Row(row["consistency"], answer._analysis.keys_of(level.design), figures)
 
 
 def leader_rows(answer):
-    for home, row in zip(answer.ranked, _records(answer), strict=True):
+    for home, row in zip(answer._analysis.ranked, _records(answer), strict=True):
         figures = {"mean_p50": row["request_p50_ms"] / 1e3, "passes": row["targets"] == "met"}
         yield Row(row["leader_in"], answer._analysis.keys_of(home.design), figures)
 
@@ -191,7 +191,7 @@ def loss_rows(answer):
         if match := re.match(r"(\d+) (replicas|tokens)", label):
             row = next(row for row in _records(answer) if row["with"].startswith(match[0]))
             change = answer._analysis.checked_measures[row["with"]].fix.change
-            figures = {("losses", cause): row[cause] for cause in answer.now.per_year}
+            figures = {("losses", cause): row[cause] for cause in answer._analysis.planned_loss.per_year}
             if nodes := re.search(r"on ([\d,]+) nodes", label):
                 figures["nodes"] = int(nodes[1].replace(",", ""))
             yield Row(label, change, figures | {"passes": True})
@@ -363,7 +363,7 @@ def rows_of(answers, command):
     searches = SEARCH_TABLES if answers.is_cluster else SYSTEM_TABLES
     if command in searches:
         return list(searches[command](answers))
-    answer = answers.plan.ask(command)
+    answer = answers.plan._ask(command)
     if not answer.applies:
         return []
     has_tables = answers.is_cluster or command == "forecast"

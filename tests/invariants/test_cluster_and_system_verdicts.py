@@ -93,7 +93,7 @@ def test_an_event_can_make_its_failure_binding(kind):
     assert failure(binding)[1:] == overloaded("", "Sale, a zone lost", 1.094)[1:]
     assert not binding._decision.uncovered
     assert (
-        kind(events={"Sale": 3}).with_values({"events.Sale.tolerate": "zone"}).evaluate()._decision.fix.change
+        kind(events={"Sale": 3}).replace(**{"events.Sale.tolerate": "zone"}).evaluate()._decision.fix.change
         == binding._decision.fix.change
     )
 
@@ -130,7 +130,7 @@ def test_the_headroom_ends_where_retries_prevent_recovery():
     )
     limit = plan.evaluate()._decision.limit
     assert (limit.target.metric.name, limit.factor) == ("recovery", pytest.approx(1.6, rel=0.04))
-    assert plan.headroom().numbers["alert_rate"] == pytest.approx(4_000, rel=0.04)
+    assert plan.headroom()._numbers["alert_rate"] == pytest.approx(4_000, rel=0.04)
     assert not plan.replace(rate=2_500 * 1.7).evaluate().holds
 
 

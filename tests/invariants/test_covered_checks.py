@@ -52,7 +52,7 @@ def random_cluster(seed):
     latency = rng.choice([LATENCY, SLOW_WRITES]) | rng.choice([{}, {"contention": 0}])
     plan = Plan.of(system=store, workload=workload, latency=latency, **tables)
     utilisation = model_of(plan).model.under(2000).utilisation.median
-    return plan.with_values({"workload.rate": round(1000 * rng.uniform(0.2, 0.7) / utilisation)})
+    return plan.replace(**{"workload.rate": round(1000 * rng.uniform(0.2, 0.7) / utilisation)})
 
 
 def model_of(plan):

@@ -69,7 +69,7 @@ def test_writing_a_defaults_own_value_changes_no_figure(name, tmp_path):
     expected = pytest.approx(figures(plan), rel=1e-9)
     changes = list(defaults_of(plan))
     assert changes
-    assert [change for change in changes if figures(plan.with_values(change)) != expected] == []
+    assert [change for change in changes if figures(plan.replace(**change)) != expected] == []
 
 
 @pytest.mark.slow(after=3)
@@ -82,7 +82,7 @@ def test_a_further_risk_never_raises_availability(name, tmp_path):
         risks |= {"common_cause": 0.01, "errors": 1e-6}
     before = availabilities(plan)
     for key, value in risks.items():
-        riskier = plan.with_values({f"risks.{key}": value + (plan.value(f"risks.{key}") or 0)})
+        riskier = plan.replace(**{f"risks.{key}": value + (plan.value(f"risks.{key}") or 0)})
         assert (availabilities(riskier) <= before + 1e-12).all(), key
 
 
@@ -96,7 +96,7 @@ def nines_of(plan):
 def test_all_keys_are_never_more_available_than_one(name, tmp_path):
     plan = plan_named(name, tmp_path)
     for change in ({}, {"risks.errors": 0.01}, {"risks.down.region": 0.01}, {"risks.common_cause": 0.5}):
-        nines = nines_of(plan.with_values(change))
+        nines = nines_of(plan.replace(**change))
         one_key = min(nines["nines of reads of a key"], nines["nines of writes of a key"])
         assert nines.get("nines of the whole cluster", 0) <= one_key + 1e-9, change
 

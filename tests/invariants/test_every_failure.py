@@ -103,13 +103,13 @@ def test_every_option_survives(first_seed):
     for seed in range(first_seed, first_seed + 5):
         plan = Plan.of(**random_keys(seed))
         for option in plan.evaluate().options:
-            changed = plan.with_values(option.change)
+            changed = plan.replace(**option.change)
             assert survives(changed.design, plan.targets.lost), (seed, option.change)
 
 
 def test_three_members_are_not_told_to_become_five_in_the_same_zones():
     plan = idle("mongodb", "zone node", {"nodes": 3, "zones": 3})
-    assert survives(plan.with_values(plan.evaluate().recommended.change).design, ("zone", "node"))
+    assert survives(plan.replace(**plan.evaluate().recommended.change).design, ("zone", "node"))
 
 
 @pytest.mark.parametrize(

@@ -68,8 +68,8 @@ def test_a_volume_is_priced_for_the_primary_that_serves_all_reads():
 
 @pytest.mark.parametrize("change", [{}, {"utilisation": 0.3, "rate": 8_000}, {"events": {"sale": 6}, "rate": 8_000}])
 def test_the_shown_speeds_pass_at_the_same_cost(change):
-    plan = Plan.of(**BUSY_RDS).with_values(change)
-    stated = plan.with_values(shown_speeds(plan.evaluate())).evaluate()
+    plan = Plan.of(**BUSY_RDS).replace(**change)
+    stated = plan.replace(**shown_speeds(plan.evaluate())).evaluate()
     assert stated.holds
     assert stated.cost == pytest.approx(plan.evaluate().cost)
 
@@ -78,8 +78,8 @@ def test_a_tight_latency_target_gets_a_faster_volume():
     plan = Plan.of(**BUSY_RDS).replace(rate=8_000)
     p99 = Model(plan.design, plan.workload).under(16_000).reads.quantile(0.99)
     tight_plan = plan.replace(read_p99=1.1 * float(p99))
-    assert not tight_plan.with_values(shown_speeds(plan.evaluate())).evaluate().holds
-    assert tight_plan.with_values(shown_speeds(tight_plan.evaluate())).evaluate().holds
+    assert not tight_plan.replace(**shown_speeds(plan.evaluate())).evaluate().holds
+    assert tight_plan.replace(**shown_speeds(tight_plan.evaluate())).evaluate().holds
 
 
 def test_a_store_of_a_system_prices_its_volume_for_the_targets():
@@ -142,7 +142,7 @@ def test_no_target_lifts_the_reserve_of_opensearch_service(disk, usable):
     assert not overfull.evaluate().holds
     change = overfull.evaluate().recommended.change
     assert list(change) == ["cluster.disk"]
-    assert overfull.with_values(change).evaluate().holds
+    assert overfull.replace(**change).evaluate().holds
 
 
 @pytest.mark.parametrize(("machine", "measured"), [("db.t4g.small", 181), ("db.m7g.large", 832)])
@@ -171,7 +171,7 @@ def test_a_partition_of_an_express_broker_takes_15_mb_per_second():
         placement={"partitions": 10},
     )
     assert plan.evaluate().headroom == pytest.approx(150 / 149 - 1, abs=0.003)
-    assert not plan.with_values({"placement.partitions": 9}).evaluate().holds
+    assert not plan.replace(**{"placement.partitions": 9}).evaluate().holds
     assert not plan.replace(rate=100_000, events={"sale": 1.6}).evaluate().holds
     assert plan.replace(rate=100_000, growth=0.5).evaluate()._decision.outlook.cause.level == pytest.approx(2 * 150_000)
     assert not any("always have 3 zones" in note for note in plan.notes)
@@ -218,7 +218,7 @@ def test_an_observed_network_is_a_share_of_the_link():
     [({}, False), ({"peak": 1.3}, False), ({"peak": 1}, True), ({"peak": 1, "events": {"sale": 2}}, False)],
 )
 def test_a_peak_far_below_the_observed_rate_warns(change, warns):
-    evaluation = Plan.of(**FILLING).with_values(change).evaluate()
+    evaluation = Plan.of(**FILLING).replace(**change).evaluate()
     assert evaluation.holds
     assert any("30k were observed" in warning for warning in evaluation.file_warnings) == warns
 
@@ -236,7 +236,7 @@ def test_a_component_with_a_low_peak_is_named():
 @pytest.mark.parametrize(("change", "days"), [({}, 89), ({"growth": "20%"}, 87), ({"compression": 2}, 178)])
 def test_an_ingest_fills_the_disk(change, days):
     """There are 4 GB left below 90%."""
-    plan = Plan.of(**DAILY_INGEST).with_values(change)
+    plan = Plan.of(**DAILY_INGEST).replace(**change)
     evaluation = plan.evaluate()
     assert plan.workload.data_after(days / 365.25) == pytest.approx(9, rel=0.01)
     assert evaluation._decision.outlook.demand_until(days * 86_400)[1] == pytest.approx(9, rel=0.01)
@@ -341,7 +341,9 @@ def overloaded():
 def test_a_report_says_that_its_alert_is_for_the_changed_design(overloaded):
     answer = overloaded.replace(nodes=9).headroom()
     assert answer_action("headroom", answer, overloaded.evaluate(), of_system=False).text.startswith("After the")
-    assert answer_action("headroom", answer, answer.evaluation, of_system=False).text.startswith("Set an alert")
+    assert answer_action("headroom", answer, answer._analysis.evaluation, of_system=False).text.startswith(
+        "Set an alert"
+    )
 
 
 def test_explain_explains_the_value_that_fails(overloaded):
@@ -391,11 +393,11 @@ def test_the_volume_that_a_system_pays_for_meets_its_latency_target():
     store = {"system": "rds", **BUSY_RDS["cluster"], "objects": 900_000_000, "object_bytes": "1 kB"}
     loose = system_of(8_000, {"db": store | {"disk_bandwidth": "500 MiB/s"}})
     p99 = next(check.value for check in loose.evaluate().checks if check.target.metric.name == "p99")
-    tight = loose.with_values({"requests.get.p99": 1.2 * p99, "targets.cost": 1e6, "services.web.price": 100})
+    tight = loose.replace(**{"requests.get.p99": 1.2 * p99, "targets.cost": 1e6, "services.web.price": 100})
 
     def passes_with_iops_of(plan):  # 3 volumes at $0.02 per IOPS and month, beyond 12,000
         iops = 12_000 + round(plan.evaluate()._decision.bill.parts.get("io", 0) / (3 * 0.02 * 12))
-        return tight.with_values({"stores.db.iops": iops}).evaluate().holds
+        return tight.replace(**{"stores.db.iops": iops}).evaluate().holds
 
     assert not passes_with_iops_of(loose)
     assert passes_with_iops_of(tight)

@@ -53,9 +53,9 @@ def test_the_settings_of_every_question_leave_a_passing_plan_passing(seed, syste
     assert plan.evaluate().holds
     for question, option_sets in QUESTIONS.items():
         for options in option_sets:
-            answer = plan.ask(question, **options)
+            answer = plan._ask(question, **options)
             for settings in filter(None, [answer.change, printed_settings(answer)]):
-                assert plan.with_values(settings).evaluate().holds, (question, options, settings)
+                assert plan.replace(**settings).evaluate().holds, (question, options, settings)
 
 
 @pytest.mark.weekly
@@ -65,7 +65,7 @@ def test_a_larger_budget_gives_a_hedge_that_passes_and_is_no_slower(seed):
     best_p99 = plan.tail_latency().read_p99
     for budget in (0.03, 0.07, 0.15, 1):
         answer = plan.tail_latency(budget=budget)
-        hedged = plan.with_values(printed_settings(answer))
+        hedged = plan.replace(**printed_settings(answer))
         assert hedged.evaluate().holds
         assert hedged.tail_latency().read_p99 == pytest.approx(answer.read_p99_with_one_more or answer.read_p99)
         assert hedged.tail_latency().read_p99 <= 1.01 * best_p99
@@ -76,7 +76,7 @@ def test_a_larger_budget_gives_a_hedge_that_passes_and_is_no_slower(seed):
 def test_a_plan_without_room_for_a_hedge_gets_the_failure_and_no_setting():
     plan = passing_plan(0)
     answer = plan.replace(rate=plan.value("rate") * (0.9995 + plan.evaluate().headroom)).tail_latency()
-    assert answer.evaluation.holds
+    assert answer._analysis.evaluation.holds
     assert not printed_settings(answer)
     assert "speculative_retry" not in answer.full_text()
     assert re.search(r"not advised.* one zone down", " ".join(answer.reasons))
@@ -117,7 +117,7 @@ def test_with_a_confidence_a_hedge_is_advised_only_if_the_changed_plan_holds(hol
 def test_a_hedge_that_fits_the_median_load_but_not_the_confidence_is_not_advised():
     plan = with_slow_reads({"rate": {"p5": 2400, "p50": 2700, "p95": 2995}}, confidence="95%")
     answer = plan.tail_latency()
-    assert answer.evaluation.holds
+    assert answer._analysis.evaluation.holds
     assert answer.ask_one_more_after is None
     assert with_slow_reads({"rate": 2700}).tail_latency().ask_one_more_after is not None
 
@@ -128,7 +128,7 @@ def test_the_exercise_on_hedges_overloads_nothing(nodes, budget):
     plan = read_plan(ROOT / "notebooks" / "timelines.toml").replace(nodes=nodes)
     settings = printed_settings(plan.tail_latency(budget=budget))
     assert "clients.hedge" in settings
-    assert plan.with_values(settings).evaluate().holds
+    assert plan.replace(**settings).evaluate().holds
 
 
 def test_the_table_of_delays_has_the_figures_of_the_headline():

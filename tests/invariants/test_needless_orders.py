@@ -105,7 +105,7 @@ def test_default_shards_stay_within_50_gb():
 
 @pytest.mark.weekly
 def test_more_nodes_help_a_full_index():
-    evaluation = case("opensearch-large-shards").with_values({"observed.disk": "800 GB"}).evaluate()
+    evaluation = case("opensearch-large-shards").replace(**{"observed.disk": "800 GB"}).evaluate()
     assert not evaluation.holds
     assert ["cluster.nodes"] in [list(option.change) for option in evaluation.options]
 
@@ -115,7 +115,7 @@ def test_a_capped_disk_causes_no_order():
     plan = case("scylladb-capped-disk")
     evaluation = plan.evaluate()
     assert evaluation.months == pytest.approx(12 * math.log(0.7 / (0.42 * 1.37), 1.25), abs=1.5)  # CPU, a zone down
-    assert evaluation.months == plan.with_values({"observed.iops": 20_000}).evaluate().months
+    assert evaluation.months == plan.replace(**{"observed.iops": 20_000}).evaluate().months
     assert says(words(evaluation), snapshot("limit: CPU of the busiest node"))
     assert says(words(evaluation), snapshot("With a nearly saturated disk, the plan fails"))
 
@@ -134,8 +134,8 @@ def test_a_warm_cache_neither_fails_nor_grows():
     plan = case("memcached-warm").replace(growth="30%")
     assert plan.evaluate().holds
     assert plan.forecast().steps.empty
-    assert not plan.with_values({"targets.disk": "90%"}).evaluate().holds
-    assert not plan.with_values({"cluster.nodes": 3}).evaluate().holds
+    assert not plan.replace(**{"targets.disk": "90%"}).evaluate().holds
+    assert not plan.replace(**{"cluster.nodes": 3}).evaluate().holds
 
 
 @pytest.mark.weekly
@@ -143,7 +143,7 @@ def test_a_database_above_the_default_quota_has_a_higher_one():
     plan = case("etcd-raised-quota")
     assert plan.forecast().steps.empty
     assert "the highest quota (set placement.advised_data)" in words(plan.evaluate())
-    assert not plan.with_values({"placement.advised_data": "3.6 GB"}).forecast().steps.empty
+    assert not plan.replace(**{"placement.advised_data": "3.6 GB"}).forecast().steps.empty
 
 
 @pytest.mark.weekly(unless=["elasticache-oversized"])
@@ -155,8 +155,8 @@ def test_ordinary_readings_draw_no_warning(name):
 @pytest.mark.weekly
 def test_the_recovery_of_a_system_depends_on_its_retries():
     plan = case("system-hidden-step")
-    assert says(words(plan.ask("recovery")), snapshot("With {} attempts, the system does not recover. Look up the"), 3)
-    assert "web.attempts" not in words(plan.with_values({"services.web.attempts": 1}).ask("recovery"))
+    assert says(words(plan._ask("recovery")), snapshot("With {} attempts, the system does not recover. Look up the"), 3)
+    assert "web.attempts" not in words(plan.replace(**{"services.web.attempts": 1})._ask("recovery"))
 
 
 @pytest.mark.weekly(unless=["rds-on-demand-failover-texts2"])
@@ -170,7 +170,7 @@ def test_the_recovery_of_a_system_depends_on_its_retries():
     ],
 )
 def test_a_question_names_its_defaults_and_no_others(name, question, texts):
-    answer = words(case(name).ask(question))
+    answer = words(case(name)._ask(question))
     assert all(text in answer for text in texts), answer
     assert "uniform keys" not in answer
 
@@ -197,7 +197,7 @@ def test_an_oversized_system_lists_the_smaller_size_of_optimize():
 @pytest.mark.weekly
 def test_a_cold_cache_that_delays_reads_by_milliseconds_draws_no_warning():
     plan = read_plan(ROOT / "data/designs/product_catalogue.toml")
-    assert 0.001 < plan.cold_cache().numbers["longest_wait"] < 0.01
+    assert 0.001 < plan.cold_cache()._numbers["longest_wait"] < 0.01
     assert "a cold cache overloads" not in words(plan.evaluate())
 
 

@@ -204,7 +204,7 @@ def accepted_change(keys_of_plans, candidates):
         plan = plan_of(tuple(keys.items()))
         for value in [KINDS[kind][0]] if old is None else [2 * old, old // 2 if kind == "whole" else old / 2, old]:
             with suppress(InputError):
-                return keys, {key: value}, plan.with_values({key: value})
+                return keys, {key: value}, plan.replace(**{key: value})
     return None
 
 
@@ -243,7 +243,7 @@ def test_every_key_has_one_value_in_all_its_spellings(subject, tmp_path):
         assert plan == plan_of(tuple(keys.items()))
         routes = {
             "replace": plan.replace(**{key: text}),
-            "compare": plan.with_values({key: parsed_value(plan, key, text, is_typed=False)}),
+            "compare": plan.replace(**{key: parsed_value(plan, key, text, is_typed=False)}),
             "--set": read_plan(file, dict([value_to_set(f"{key}={text}")])),
         }
         for route, changed in routes.items():

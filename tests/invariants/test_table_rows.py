@@ -138,7 +138,7 @@ def test_each_row_has_the_figures_of_the_changed_plan(command, plan, tmp_path):
     assert list(violations(answers, command, rows)) == []
     if command in QUESTIONS:
         listed_parts = {part for question, part in QUESTION_TABLES if question == command}
-        assert listed_parts | set(OTHER_TABLES.get(command, ())) == {"", *answers.plan.ask(command).parts}
+        assert listed_parts | set(OTHER_TABLES.get(command, ())) == {"", *answers.plan._ask(command).parts}
 
 
 @pytest.mark.slow
@@ -168,9 +168,9 @@ def test_two_answers_agree_on_a_figure_that_both_show(name):
     assert quorums.to_frame()["node_utilisation_percent"][0] == pytest.approx(100 * utilisation.expected)
     assert plan.load_balance().busiest_utilisation == utilisation
     assert plan.tail_latency().busiest_utilisation == utilisation
-    losses = plan.data_loss().now.per_year[DISKS]
+    losses = plan.data_loss()._analysis.planned_loss.per_year[DISKS]
     assert reported(plan, "nines of all data") == pytest.approx(-math.log10(losses), abs=0.01)
-    availability = plan.with_values({"clients": None}).evaluate().availability
+    availability = plan.replace(**{"clients": None}).evaluate().availability
     assert plan.replicas_and_zones().unavailability_now == pytest.approx(1 - availability)
     if plan.design.cache:
         assert plan.cold_cache().busiest_utilisation == utilisation

@@ -18,7 +18,7 @@ def undersized(system="cassandra", rate=20_000, machine="c6i.large", **cluster):
 
 
 def assert_is_sufficient(plan, change):
-    changed = plan.with_values(change)
+    changed = plan.replace(**change)
     assert is_suitable(changed.design) or changed.design.nodes <= plan.design.nodes
     assert changed.evaluate().holds
 
@@ -42,7 +42,7 @@ def test_an_undersized_cluster_that_passes_needs_no_change():
 
 @pytest.mark.slow
 def test_a_plan_that_allows_only_its_own_machine_gets_nodes():
-    plan = undersized().with_values({"explore.machine": ["c6i.large"]})
+    plan = undersized().replace(**{"explore.machine": ["c6i.large"]})
     assert set(plan.evaluate().recommended.change) == {"cluster.nodes"}
 
 

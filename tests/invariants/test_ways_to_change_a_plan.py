@@ -65,7 +65,7 @@ def shortened(plan, key):
     """Return the shortest name of a key that is not ambiguous."""
     for name in (key.rpartition(".")[2], key.partition(".")[2]):
         try:
-            if name and plan.full_key(name) == plan.full_key(key):
+            if name and plan._full_key(name) == plan._full_key(key):
                 return name
         except ValueError:
             continue
@@ -100,7 +100,6 @@ def routes_of(path, plan, change):
     routes = {
         "replace": lambda: plan.replace(**change),
         "replace with short keys": lambda: plan.replace(**short_change),
-        "with_values": lambda: plan.with_values(short_change),
         "compare": lambda: plan.compare(**{key: [value] for key, value in short_change.items()}).options[0].plan,
         "overrides": lambda: read_plan(path, short_change),
     }
@@ -281,7 +280,7 @@ def test_an_answer_belongs_to_its_plan_and_not_to_an_equal_one():
     first, second = small_plan(), small_plan()
     assert first.cache_size().plan is first
     assert second.cache_size().plan is second
-    assert first.headroom().evaluation is not second.headroom().evaluation
+    assert first.headroom()._analysis.evaluation is not second.headroom()._analysis.evaluation
 
 
 @pytest.mark.slow
@@ -306,10 +305,13 @@ def test_a_path_starts_at_the_working_directory_except_in_a_comparison(tmp_path,
     def nodes(route, file):
         return route({"stores.db.plan": file}).system.parts["db"].nodes
 
+    def replaced(change):
+        return plan.replace(**change)
+
     def compared(change):
         return plan.compare(**{key: [value] for key, value in change.items()}).options[0].plan
 
-    assert nodes(plan.with_values, Path("db.toml")) == nodes(plan.with_values, "db.toml") == 9
+    assert nodes(replaced, Path("db.toml")) == nodes(replaced, "db.toml") == 9
     for route, nodes_by_path in ((compared, 6), (lambda change: read_plan(path, change), 9)):
         assert [nodes(route, file) for file in (Path("db.toml"), "db.toml", Path("only.toml"))] == [nodes_by_path, 6, 6]
 

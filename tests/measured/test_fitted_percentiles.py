@@ -43,7 +43,7 @@ def fitted_plan(tmp_path, text):
 
 
 def reads_at(plan, rate):
-    state, *_ = plan.with_values({"workload.rate": rate, "workload.peak": 1.0}).evaluate()._decision.states.values()
+    state, *_ = plan.replace(**{"workload.rate": rate, "workload.peak": 1.0}).evaluate()._decision.states.values()
     return state.reads
 
 

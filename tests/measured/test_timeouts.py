@@ -38,15 +38,15 @@ def test_the_p99_is_the_timeout_and_no_tail_lies_beyond_it(timed_out):
 
 @pytest.mark.slow
 def test_the_plan_misses_its_p99_and_meets_its_p95(timed_out):
-    plan = timed_out.plan.with_values({"cluster.capacity": 1000})
-    assert plan.with_values({"targets.read_p95": "200 ms"}).evaluate().holds
-    assert not plan.with_values({"targets.read_p99": "500 ms"}).evaluate().holds
+    plan = timed_out.plan.replace(**{"cluster.capacity": 1000})
+    assert plan.replace(**{"targets.read_p95": "200 ms"}).evaluate().holds
+    assert not plan.replace(**{"targets.read_p99": "500 ms"}).evaluate().holds
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("timeout", ["1 s", "2 s"])
 def test_a_plan_with_the_timeout_counts_its_requests_once(timed_out, timeout):
-    model = timed_out.plan.with_values({"cluster.capacity": 1000, "clients.timeout": timeout}).evaluate().model
+    model = timed_out.plan.replace(**{"cluster.capacity": 1000, "clients.timeout": timeout}).evaluate().model
     assert model._with_timeouts(0.025, 20) == pytest.approx(0.025, rel=0.02)
     assert "a clients.timeout below 1 s counts them twice" in timed_out.known[-1].note
 

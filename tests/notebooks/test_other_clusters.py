@@ -19,7 +19,7 @@ from scalemodel import charts
 from scalemodel.display import Answer
 from scalemodel.plan import read_plan
 from scalemodel.plan.questions import QUESTIONS, Result
-from scalemodel.plan.values.taught import Taught
+from scalemodel.plan.values.pickled import OfOneRelease
 
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 PLANNERS = [path for path in NOTEBOOKS if path.name[0] not in "89"]
@@ -150,7 +150,7 @@ def test_answers_for_any_plan(path, plan, moves_sliders, marks, monkeypatch, tmp
         question = next((each for each in QUESTIONS.values() if each.notebook == path.stem), None)
         if question and (plan in (PLANS[0], SYSTEMS[0]) or not moves_sliders):  # the cell passes on its parameters
             options = {option: names[option] for option in question.options}
-            assert answer.to_dict() == read_plan(plan).ask(question.name, **options).to_dict()
+            assert answer.to_dict() == read_plan(plan)._ask(question.name, **options).to_dict()
         lesson = None
         subject = names.get("cluster") or read_plan(plan), answer
         fixed_sources = set(cells_on_fixed_numbers(cells))
@@ -221,7 +221,7 @@ def untaught_names(cells, names):
     return [
         f"{name}.{attribute}"
         for name, attribute in uses
-        if isinstance(names.get(name), Taught) and attribute not in dir(names[name])
+        if isinstance(names.get(name), OfOneRelease) and attribute.startswith("_")
     ]
 
 

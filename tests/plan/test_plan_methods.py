@@ -59,7 +59,7 @@ def test_an_unknown_or_ambiguous_key_is_refused(plan, name, said):
 @pytest.mark.weekly
 def test_older_functions_take_a_plan(plan):
     assert evaluate(plan).to_dict() == plan.evaluate().to_dict()
-    assert explore(plan).title == plan.explore().title == explore(plan.options, plan.workload, plan.targets).title
+    assert explore(plan).title == plan.explore().title == explore(plan._options, plan.workload, plan.targets).title
     assert optimize(plan).title == plan.optimize().title
     space = ClusterSearch.of(plan, None, None, {}, safe_options).space
     of_space = optimize(space, plan.workload, plan.targets)

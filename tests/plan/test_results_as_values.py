@@ -32,7 +32,7 @@ METHODS = ["evaluate", "compare", "optimize", "explore", "pareto", "sensitivity"
 
 def printed_result(kind, name):
     plan = Plan.of(**PLANS[kind])
-    result = plan.ask(name) if name in QUESTIONS else getattr(plan, name)()
+    result = plan._ask(name) if name in QUESTIONS else getattr(plan, name)()
     return result, str(result)
 
 

@@ -53,10 +53,10 @@ def assert_figures_are_attributes(answer, skipped=()):
         for name, member in vars(base).items()
         if isinstance(member, Figure)
     }
-    assert declared.keys() - answer.numbers.keys() == ABSENT_FIGURES.get(type(answer).__name__, set())
-    for name in answer.numbers.keys() - set(skipped):
+    assert declared.keys() - answer._numbers.keys() == ABSENT_FIGURES.get(type(answer).__name__, set())
+    for name in answer._numbers.keys() - set(skipped):
         value = getattr(answer, name)
-        assert value == answer.numbers[name], name
+        assert value == answer._numbers[name], name
         assert type(value).__module__ == "builtins", name
     for name, figure in declared.items():
         assert isinstance(getattr(answer, name), typing.get_args(figure.__orig_class__)[0]), name
@@ -72,7 +72,7 @@ def test_every_number_of_an_answer_is_an_attribute_of_the_declared_type(method):
     assert type(answer).__name__ == getattr(Plan, method).__annotations__["return"]
     assert_figures_are_attributes(answer, OWN_MEANING.get(method, ()))
     if method != "forecast":
-        assert answer.numbers.keys() - {"change"} <= set(dir(answer))
+        assert answer._numbers.keys() - {"change"} <= set(dir(answer))
 
 
 @pytest.mark.slow
@@ -91,9 +91,9 @@ def test_a_question_that_does_not_apply_says_why_it_has_no_figure():
 def test_dates_beyond_the_table_are_those_of_a_longer_forecast():
     plan = steady_plan(growth=0.5, as_of="2027-01-01")
     short, long = plan.forecast(), plan.forecast(36)
-    assert short.numbers["runs_out"] is None
+    assert short._numbers["runs_out"] is None
     assert f"{short.runs_out:%B %Y}" in short.decision
-    assert short.runs_out == long.runs_out == plan.evaluate().runs_out == pd.Timestamp(long.numbers["runs_out"])
+    assert short.runs_out == long.runs_out == plan.evaluate().runs_out == pd.Timestamp(long._numbers["runs_out"])
     assert short.order_by == long.order_by == long.runs_out - pd.Timedelta(days=30)
     assert short.months == long.months == plan.evaluate().months == short.runs_out.month + 11
     assert long.to_frame()["date"][long.months] == long.runs_out
@@ -105,8 +105,8 @@ def test_steps_are_the_steps_of_the_json_with_dates():
     expected = pd.DataFrame(forecast.to_dict()["steps"]).astype({"month": "datetime64[s]", "order_by": "datetime64[s]"})
     pd.testing.assert_frame_equal(forecast.steps[expected.columns], expected, check_dtype=False)
     assert forecast.steps["cost"].tolist() == [1000 * nodes for nodes in forecast.steps["nodes"]]
-    assert forecast.part("steps").to_frame()["cost"].tolist() == [3000, *forecast.steps["cost"]]
-    assert forecast.cost == forecast.numbers["cost"] == forecast.to_dict()["cost"] > 3 * 3000
+    assert forecast._part("steps").to_frame()["cost"].tolist() == [3000, *forecast.steps["cost"]]
+    assert forecast.cost == forecast._numbers["cost"] == forecast.to_dict()["cost"] > 3 * 3000
     no_steps = plan.forecast().steps
     assert no_steps.empty
     assert no_steps.dtypes[:6].to_dict() == forecast.steps.dtypes[:6].to_dict()

@@ -25,15 +25,15 @@ def test_reads_may_go_to_the_replicas_of_a_full_primary():
     assert advised_change(found) == {"placement.reads_from": "any"}
     assert found.to_dict()["advice"]["tradeoffs"] == ["reads may be stale"]
     assert says(found._finding, snapshot("Adding nodes does not help: the primary handles every read and write"))
-    assert plan.with_values(advised_change(found)).evaluate().holds
+    assert plan.replace(**advised_change(found)).evaluate().holds
 
 
 def test_no_cache_is_advised_that_is_too_small():
     """The primary may do 9,800 requests of 12,500, so a cache has to serve 2,700 of 11,250 reads, 24%, or more."""
     plan = shop(price=5_000)
     found = plan.cache_size()
-    assert found.numbers["hit_ratio"] >= 0.24
-    assert plan.with_values({"cache.objects": found.numbers["cache_objects"]}).evaluate().holds
+    assert found._numbers["hit_ratio"] >= 0.24
+    assert plan.replace(**{"cache.objects": found._numbers["cache_objects"]}).evaluate().holds
 
 
 @pytest.mark.weekly
@@ -45,7 +45,7 @@ def test_optimize_matches_the_cost_of_the_best_cache_size():
         cluster={"nodes": 24, "zones": 3, "machine": "i4i.xlarge"},
         targets={"utilisation": "60 %", "tolerate": "zone"},
     )
-    assert plan.optimize().best.model.cost <= 1.05 * plan.cache_size().numbers["cost"]
+    assert plan.optimize().best.model.cost <= 1.05 * plan.cache_size()._numbers["cost"]
 
 
 def uncertain(nodes):
@@ -80,7 +80,7 @@ def test_disk_usage_includes_growth_until_a_dated_event():
     found = plan.evaluate()
     assert failure(found) == ("", "disk", "today", pytest.approx(1.6**2 * 4 / 9, rel=0.005))
     assert advised_change(found) == {"cluster.nodes": 15}
-    assert plan.with_values({"cluster.nodes": 15}).evaluate().holds
+    assert plan.replace(**{"cluster.nodes": 15}).evaluate().holds
 
 
 def test_the_default_machine_has_the_memory_and_disk_of_a_node():
@@ -105,7 +105,7 @@ def test_advice_gives_the_nodes_of_each_region():
     found = plan.evaluate()
     sizes = advised_change(found)["cluster.regions"]
     assert f"{sizes['eu']} in eu, {sizes['us']} in us (now 15 in eu, 9 in us)" in found._advice_sentences
-    assert plan.with_values(advised_change(found)).evaluate().holds
+    assert plan.replace(**advised_change(found)).evaluate().holds
 
 
 @pytest.mark.weekly
@@ -121,7 +121,7 @@ def test_each_region_grows_by_what_it_needs():
     )
     found = plan.evaluate()
     assert advised_change(found) == {"cluster.regions": {"eu": 8, "us": 3}}
-    assert plan.with_values(advised_change(found)).evaluate().holds
+    assert plan.replace(**advised_change(found)).evaluate().holds
     assert says(plan.optimize(cache=[0]).title, snapshot("{} nodes ({} in eu, {} in us)"), 11, 8, 3)
     assert says(plan.explore(cache=[0], replicas=[6]).title, snapshot("{} nodes ({} in eu, {} in us)"), 11, 8, 3)
     assert plan.pareto(cache=[0]).table["regions"].iloc[0] == "8 in eu, 3 in us"
@@ -173,8 +173,8 @@ def test_a_primary_that_cannot_share_its_writes_needs_larger_nodes():
         events={"sale": 1.6},
     )
     assert says(plan.evaluate()._advice_sentences, snapshot("Use nodes with {} times the capacity, "), "2.18")
-    assert plan.with_values({"cluster.capacity": 2.18 * 6_000}).evaluate().holds
-    assert not plan.with_values({"cluster.capacity": 2.17 * 6_000}).evaluate().holds
+    assert plan.replace(**{"cluster.capacity": 2.18 * 6_000}).evaluate().holds
+    assert not plan.replace(**{"cluster.capacity": 2.17 * 6_000}).evaluate().holds
 
 
 @pytest.mark.slow
@@ -188,7 +188,7 @@ def test_a_cache_is_tried_where_no_number_of_readers_is_enough():
     )
     found = plan.evaluate()
     assert advised_change(found)["cache.objects"] == 1_000_000
-    assert plan.with_values(advised_change(found)).evaluate().holds
+    assert plan.replace(**advised_change(found)).evaluate().holds
 
 
 def test_a_cluster_in_one_zone_is_spread_over_three():
@@ -200,7 +200,7 @@ def test_a_cluster_in_one_zone_is_spread_over_three():
     )
     found = plan.evaluate()
     assert advised_change(found)["cluster.zones"] == 3
-    assert plan.with_values(advised_change(found)).evaluate().holds
+    assert plan.replace(**advised_change(found)).evaluate().holds
 
 
 TWO_ZONES = {"zones": {"a": 2, "b": 1}, "capacity": 60_000}
@@ -233,7 +233,7 @@ def test_advice_adds_a_missing_server_or_zone(system, cluster, more, words, node
     )
     found = plan.evaluate()
     assert f"Fix: {words}" in found._advice_sentences
-    fixed = plan.with_values(advised_change(found))
+    fixed = plan.replace(**advised_change(found))
     assert fixed.design.nodes == nodes
     assert fixed.evaluate().holds
 
@@ -278,7 +278,7 @@ def test_a_larger_disk_is_advised_if_every_server_holds_all_data():
         "1.43",
         "1.57",
     )
-    assert plan.with_values({"cluster.capacity": 4_290, "cluster.disk": "628 GB"}).evaluate().holds
+    assert plan.replace(**{"cluster.capacity": 4_290, "cluster.disk": "628 GB"}).evaluate().holds
 
 
 def test_uneven_slots_are_moved_before_nodes_are_bought(tmp_path):
@@ -308,7 +308,7 @@ def test_one_extra_node_is_offered_as_an_alternative_if_it_is_enough():
     )
     search = plan.evaluate()._decision.search
     assert [fix.change for fix in (search.fix, *search.alternatives)] == [{"cluster.nodes": 6}, {"cluster.nodes": 4}]
-    assert plan.with_values({"cluster.nodes": 4}).evaluate().holds
+    assert plan.replace(**{"cluster.nodes": 4}).evaluate().holds
 
 
 def test_a_lower_min_in_sync_is_advised_to_tolerate_a_node_failure():
@@ -322,4 +322,4 @@ def test_a_lower_min_in_sync_is_advised_to_tolerate_a_node_failure():
     )
     found = plan.evaluate()
     assert advised_change(found) == {"placement.min_in_sync": 2}
-    assert plan.with_values(advised_change(found)).evaluate().holds
+    assert plan.replace(**advised_change(found)).evaluate().holds

@@ -62,7 +62,7 @@ def test_the_limit_spares_the_machines_if_nothing_else_helps(monkeypatch):
 
 @pytest.mark.weekly
 def test_the_limit_spares_what_only_the_budget_needs(monkeypatch):
-    plan = on_small_machines(cost=45_000).with_values({"cluster.nodes": 24, "workload.growth": 1.0})
+    plan = on_small_machines(cost=45_000).replace(**{"cluster.nodes": 24, "workload.growth": 1.0})
     complete = plan.evaluate().recommended
     monkeypatch.setattr(decision, "MAX_OPTIONAL_DESIGNS", 0)
     limited = plan.evaluate().recommended
@@ -79,7 +79,7 @@ def test_the_affordable_sizes_lose_no_option(monkeypatch):
 
 
 def test_prices_by_arithmetic_are_lower_bounds():
-    plan = on_small_machines().with_values({"cluster.nodes": 12, "cluster.machine": "m6i.4xlarge"})
+    plan = on_small_machines().replace(**{"cluster.nodes": 12, "cluster.machine": "m6i.4xlarge"})
     costs = Model(plan.design, plan.workload).costs
     least_costs = Model(with_least_speeds(plan.design), plan.workload).costs
     assert least_node_price(plan.design, plan.design) == pytest.approx(plan.design.price + 1000 * 0.08 * 12)

@@ -38,7 +38,7 @@ RECIPES = {
 
 
 def timelines(**values):
-    return read_plan(ROOT / "notebooks" / "timelines.toml").replace(tolerate="node").with_values(values)
+    return read_plan(ROOT / "notebooks" / "timelines.toml").replace(tolerate="node").replace(**values)
 
 
 @pytest.mark.weekly
@@ -57,7 +57,7 @@ def test_the_verdict_lists_the_hedge_that_the_question_names():
     assert (hedge.change["clients.hedge"], hedge.nodes, hedge.disruption) == ("17 ms", 21, "redesign")
     assert "correlation of 30%" in hedge.tradeoffs[0]
     assert (options[0].disruption, answer.recommended.change) == ("resize", options[0].change)
-    assert plan.with_values(answer.change).evaluate().holds
+    assert plan.replace(**answer.change).evaluate().holds
 
 
 @pytest.mark.slow
@@ -67,7 +67,9 @@ def test_the_delay_of_a_hedge_spends_its_budget(budget):
     plan = timelines()
     answer = plan.tail_latency(budget=budget)
     hedged = answer._analysis.hedged
-    assert hedged.cpu.mean_utilisation / answer.peak.cpu.mean_utilisation - 1 == pytest.approx(budget, rel=0.2)
+    assert hedged.cpu.mean_utilisation / answer._analysis.peak.cpu.mean_utilisation - 1 == pytest.approx(
+        budget, rel=0.2
+    )
 
 
 def test_speculative_reads_take_any_percentile_and_offer_the_one_that_spends_the_budget():
@@ -96,7 +98,7 @@ def test_a_hit_crosses_zones_as_a_miss_does():
         workload={"rate": 1_000, "read_fraction": 1, "objects": 10**6, "object_bytes": 1_000},
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.large"},
     )
-    plans = [plan, plan.with_values({"cache.objects": 10_000}), plan.with_values({"cache.objects": 10**6})]
+    plans = [plan, plan.replace(**{"cache.objects": 10_000}), plan.replace(**{"cache.objects": 10**6})]
     two_thirds_of_the_reads = 2 / 3 * 1_000 * 1_000 * years * 0.02 / GB
     for variant in plans:
         assert variant.evaluate()._decision.bill.parts["traffic"] == pytest.approx(two_thirds_of_the_reads, rel=0.08)
@@ -108,7 +110,7 @@ def test_a_hit_of_a_cache_in_the_clients_crosses_no_zone():
         workload={"rate": 1_000, "read_fraction": 1, "objects": 10**6, "object_bytes": 1_000, "hot_keys": {"a": 0.5}},
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.large"},
     )
-    cached = plan.with_values({"cache.objects": 10, "cache.policy": "lfu"})
+    cached = plan.replace(**{"cache.objects": 10, "cache.policy": "lfu"})
     assert cached.evaluate()._decision.bill.parts["traffic"] == pytest.approx(
         plan.evaluate()._decision.bill.parts["traffic"] / 2, rel=0.01
     )
@@ -119,7 +121,7 @@ def test_an_existing_cache_is_resized_where_that_costs_less_than_nodes():
     plan = Plan.of(**RECIPES)
     larger = {"cache.bytes": 104 * GB}
     evaluation = plan.evaluate()
-    assert plan.with_values(larger).evaluate().cost - evaluation.cost == pytest.approx(2_400, rel=0.03)
+    assert plan.replace(**larger).evaluate().cost - evaluation.cost == pytest.approx(2_400, rel=0.03)
     assert plan.cache_size().change == plan.optimize().change == evaluation.recommended.change == larger
     assert says(evaluation.recommended.tradeoffs, snapshot("the hit ratio of the resized cache is an estimate"))
     assert re.search(r"With the lowest likely hit ratio \([\d.]+%\), the recommended option is not", evaluation.verdict)
@@ -139,16 +141,16 @@ def slow_reads(seed):
         **({"cache": {"objects": 10**5}} if seed % 3 == 0 else {}),
     )
     p99 = pd.DataFrame(plan.evaluate()._situations())["read_p99"].max()
-    return plan.with_values({"targets.read_p99": rng.uniform(0.5, 0.95) * p99})
+    return plan.replace(**{"targets.read_p99": rng.uniform(0.5, 0.95) * p99})
 
 
 def named_options(plan):
     """Yield the changes that questions advise, and larger caches on the same nodes within the sizes that are moves."""
     for name in ("tail-latency", "consistency", "hot-keys"):
-        answer = plan.ask(name)
+        answer = plan._ask(name)
         yield from (option for option in answer.options if option.change == answer.change)
     for factor in (2, 4) if plan.design.cache else ():
-        evaluation = plan.with_values({"cache.objects": factor * plan.design.cache.size}).evaluate()
+        evaluation = plan.replace(**{"cache.objects": factor * plan.design.cache.size}).evaluate()
         if evaluation.holds:
             yield SimpleNamespace(label=f"{factor} times the cache", disruption="redesign", cost=evaluation.cost)
 
@@ -177,6 +179,6 @@ def test_the_verdict_lists_each_named_change_or_one_that_ranks_higher(seed):
         safe_costs = [option.cost for option in options if not any("consistency" in key for key in option.change)]
         assert min(safe_costs) <= TIE_COST_RATIO * hedge.cost / (1 - MIN_SHARE_SAVED)
     writes = plan.design.consistency.writes
-    if plan.with_values({"consistency": {"reads": "ONE", "writes": writes}}).evaluate().holds:
+    if plan.replace(**{"consistency": {"reads": "ONE", "writes": writes}}).evaluate().holds:
         assert options
-        assert all(plan.with_values(option.change).design.consistency.writes == writes for option in options)
+        assert all(plan.replace(**option.change).design.consistency.writes == writes for option in options)

@@ -165,7 +165,7 @@ def test_a_fix_comes_with_its_cost():
     answer = plan.evaluate().to_dict()
     assert (answer["cost"], answer["advice"]["cost"]) == (6_000, 9_000)
     assert answer["unpriced"] == ["storage", "traffic"]
-    tight = plan.with_values({"targets.cost": 8_000}).evaluate()
+    tight = plan.replace(**{"targets.cost": 8_000}).evaluate()
     assert tight._decision.fix is None
     assert tight._decision.search.over_budget.model.cost == 9_000
 
@@ -215,4 +215,4 @@ def test_the_forecast_of_a_service_that_loses_its_only_node():
         requests={"get": {"rate": 100, "service": "web"}},
         services={"web": {"nodes": 1, "capacity": 1_000, "latency": "2 ms"}},
     )
-    assert says(str(plan.ask("forecast")), snapshot("web has no node left with one node down"))
+    assert says(str(plan._ask("forecast")), snapshot("web has no node left with one node down"))

@@ -70,7 +70,7 @@ def test_the_first_standby_of_rds_is_in_a_second_zone():
 
 def test_a_forecast_orders_the_standby_with_its_zone():
     plan = single_node("rds").replace(**{"workload.growth": "30%"})
-    assert says(str(plan.ask("forecast")), snapshot("a standby in a second zone"))
+    assert says(str(plan._ask("forecast")), snapshot("a standby in a second zone"))
 
 
 @pytest.mark.slow(after=6)
@@ -196,13 +196,13 @@ def test_a_reindex_into_fewer_shards_keeps_them_within_50_gb(data, shard_counts)
 
 def test_the_causes_of_downtime_include_refusals_for_other_shards():
     plan = Plan.of(system="redis", workload={"rate": 1_000}, cluster={"nodes": 18, "zones": 3, "capacity": 50_000})
-    answer = plan.ask("replicas-and-zones")
-    partial_coverage = plan.replace(**{"placement.full_coverage": False}).ask("replicas-and-zones")
-    main_cause = answer.causes.iloc[0]
+    answer = plan._ask("replicas-and-zones")
+    partial_coverage = plan.replace(**{"placement.full_coverage": False})._ask("replicas-and-zones")
+    main_cause = answer._analysis.causes.iloc[0]
     remaining_share = partial_coverage.layouts[0].down / answer.layouts[0].down
     assert main_cause["cause"] == "other shards"
     assert main_cause["gone_percent"] == pytest.approx(100 * (1 - remaining_share))
-    assert "other shards" not in set(partial_coverage.causes["cause"])
+    assert "other shards" not in set(partial_coverage._analysis.causes["cause"])
 
 
 def test_express_brokers_have_no_volume_to_provision():

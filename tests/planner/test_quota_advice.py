@@ -45,7 +45,7 @@ def test_a_quota_that_lasts_needs_no_change():
 
 @pytest.mark.slow
 def test_the_forecast_does_not_say_that_nothing_is_needed():
-    answer = table(36_000, "50%").ask("forecast")
+    answer = table(36_000, "50%")._ask("forecast")
     assert starts_with(answer.decision, snapshot("Change to a quota of {} write units within {} months"), "68,000", 3)
     assert answer.steps[["months", "change", "reason"]].values.tolist() == [[3, answer.recommended.change, "quota"]]
     assert answer.recommended.change == {"placement.max_write_units": 68_000}

@@ -151,7 +151,7 @@ def test_more_shards_of_sql_servers_are_a_migration():
 @pytest.mark.weekly(unless=["2026-12-27"])
 @pytest.mark.parametrize("as_of", [None, "2026-12-27"])
 def test_a_change_in_the_last_days_of_the_horizon_has_a_step(as_of):
-    plan = SENTINEL.with_values({"workload.as_of": as_of})
+    plan = SENTINEL.replace(**{"workload.as_of": as_of})
     forecast = plan.forecast()
     assert list(forecast.steps["label"]) == [plan.evaluate().recommended.label] == ["r6g.2xlarge"]
     assert list(forecast.steps["months"]) == [12]
@@ -239,14 +239,14 @@ def test_the_cache_size_of_a_replica_set_in_two_regions_has_an_answer():
         workload={"rate": 3_400, "read_fraction": 0.55, "objects": 80_000_000, "object_bytes": "1 kB", "alpha": 0.85},
         cluster={"regions": {"north": 3, "south": 3}, "capacity": 2_500, "round_trips": round_trips},
     )
-    assert plan.cache_size().best.nodes == 12
+    assert plan.cache_size()._analysis.best.nodes == 12
 
 
 # ---- sentences
 
 
 def test_nodes_that_meet_the_failed_check_are_not_said_to_be_useless():
-    evaluation = READERS.with_values({"targets.tolerate": "node"}).evaluate()
+    evaluation = READERS.replace(**{"targets.tolerate": "node"}).evaluate()
     assert evaluation.recommended.nodes == 4
     assert "nodes" not in evaluation._finding
 
@@ -311,7 +311,7 @@ def test_an_option_without_a_size_shows_the_figures_for_its_load():
     comparison = plan.compare(replicas=[2, 3], sized=True)
     cells = comparison.in_words.set_index("option")["replicas 2"]
     assert list(cells[["verdict", "headroom", "availability"]]) == ["fail", "–", "98.98%"]  # 0.9949²
-    assert comparison.options[0].notes == ()
+    assert comparison.options[0]._record.notes == ()
 
 
 @pytest.mark.parametrize("p99", [0.0401, 0.041, 0.048, 0.08])

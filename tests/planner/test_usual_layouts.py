@@ -66,7 +66,7 @@ def test_the_usual_layout_is_recommended(system, cluster, keys, change):
     plan = plan_of(system, {"nodes": 15} | cluster, **keys)
     assert plan.evaluate().recommended.change == change
     assert plan.replicas_and_zones().change == change
-    assert plan.with_values(change).evaluate().holds
+    assert plan.replace(**change).evaluate().holds
 
 
 def test_five_replicas_in_four_zones_reach_five_nines():
@@ -110,4 +110,4 @@ def test_the_leader_moves_to_the_region_with_the_majority():
 def test_the_leader_does_not_move_away_from_most_clients_to_meet_their_target():
     clients = {"workload.regions": {"us-west-2": 0.9, "us-east-1": 0.1}}
     plan = plan_of("etcd", {"regions": {"us-west-2": 3, "us-east-1": 4}}, write_p99="20 ms", **clients)
-    assert all(plan.with_values(option.change).design.regions[0] == "us-west-2" for option in plan.evaluate().options)
+    assert all(plan.replace(**option.change).design.regions[0] == "us-west-2" for option in plan.evaluate().options)

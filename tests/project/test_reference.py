@@ -6,6 +6,7 @@ The plugin `reference_entries` runs the examples with only the public names.
 import doctest
 import inspect
 import re
+from dataclasses import fields, is_dataclass
 from functools import cache
 from types import FunctionType
 
@@ -13,6 +14,8 @@ import pandas as pd
 import pytest
 from paths import ROOT
 from reference_entries import described_names, entries_of, function_of, members_of, public_names, sections_of
+
+from scalemodel.plan.values.pickled import OfOneRelease
 
 COMPLETE = ("placement", "latency", "replication", "quorum", "cache", "availability", "plan")
 
@@ -55,8 +58,10 @@ def gaps_of_function(function):
 
 def gaps_of_class(kind):
     docstring = inspect.getdoc(kind) or ""
-    if taught := getattr(kind, "_documented_names", None):
-        names = [name for name in taught if name in getattr(kind, "__dataclass_fields__", ())]
+    if taught := issubclass(kind, OfOneRelease):  # a plan or one of its results
+        own_fields = [field.name for field in fields(kind)] if is_dataclass(kind) else []
+        names = [name for name in own_fields if name[0] != "_" and name != "plan"]  # `Result` describes the plan
+        names = [] if kind.__name__.startswith("_") else names
     else:
         names = arguments_of(kind) if inspect.isfunction(kind.__init__) or issubclass(kind, tuple) else []
     described = described_names(docstring, "Parameters", "Attributes")

@@ -127,7 +127,7 @@ def test_the_advice_has_enough_threads_for_the_remote_region():
     plan = plan_of(POSTGRES, ["db"] * 3, web={"threads": 16})
     verdict = plan.evaluate()
     assert advised_change(verdict) == {"services.web.nodes": 14}
-    assert plan.with_values(advised_change(verdict)).evaluate().holds
+    assert plan.replace(**advised_change(verdict)).evaluate().holds
 
 
 def test_the_details_list_the_regions_whose_latency_differs():

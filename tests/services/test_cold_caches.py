@@ -28,14 +28,14 @@ def test_the_verdict_warns_of_cold_caches(pages):
     answer = pages.evaluate()
     assert answer.holds
     assert RISK in answer.verdict
-    assert "Risk" not in pages.with_values({"stores.products.nodes": 26}).evaluate().verdict
-    assert "Risk" not in pages.with_values({"services.web.nodes": 6}).evaluate().verdict  # it is overloaded anyway
+    assert "Risk" not in pages.replace(**{"stores.products.nodes": 26}).evaluate().verdict
+    assert "Risk" not in pages.replace(**{"services.web.nodes": 6}).evaluate().verdict  # it is overloaded anyway
 
 
 def test_the_warning_says_how_many_cache_nodes_may_restart_at_once(pages):
     """3,600 of 15,000 requests/s may miss it: 1 - 92% x 25/30 are 3,500, and without a third of it they are 5,800."""
     assert (
-        pages.with_values({"caches.pages.nodes": 30})
+        pages.replace(**{"caches.pages.nodes": 30})
         .evaluate()
         .verdict.endswith(f"{RISK} Restart at most 5 of the 30 nodes of pages at once.")
     )
@@ -56,7 +56,7 @@ def test_two_caches_must_restart_one_at_a_time():
 
 def test_a_zone_failure_empties_part_of_a_cache(pages):
     """Of 7,200 requests/s, 1 - 92% x 2/3 miss what is left of it: 2,784 for 4 nodes that can do 2,400."""
-    answer = pages.with_values({"workload.peak": 2.4, "targets.tolerate": "zone"}).evaluate()
+    answer = pages.replace(**{"workload.peak": 2.4, "targets.tolerate": "zone"}).evaluate()
     assert ends_with(
         answer.verdict,
         snapshot(
@@ -66,7 +66,7 @@ def test_a_zone_failure_empties_part_of_a_cache(pages):
         "33%",
         "116%",
     )
-    assert "empties" not in pages.with_values({"workload.peak": 2.0, "targets.tolerate": "zone"}).evaluate().verdict
+    assert "empties" not in pages.replace(**{"workload.peak": 2.0, "targets.tolerate": "zone"}).evaluate().verdict
 
 
 def test_partial_cache_loss_is_reported_even_if_a_cold_cache_is_safe():

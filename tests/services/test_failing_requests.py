@@ -72,8 +72,8 @@ def test_the_fix_adds_nodes_for_availability(web):
     """One node is down 0.1% of the time; of three that are all needed, one is 0.3% of it."""
     small = plan(web=web)
     ((key, nodes),) = advised_change(small.evaluate()).items()
-    assert small.with_values({key: nodes}).evaluate().holds
-    assert not small.with_values({key: nodes - 1}).evaluate().holds
+    assert small.replace(**{key: nodes}).evaluate().holds
+    assert not small.replace(**{key: nodes - 1}).evaluate().holds
 
 
 @pytest.mark.slow(after=2)
@@ -120,7 +120,7 @@ def test_the_fix_for_failing_requests_meets_the_target(tables, values):
     failing = plan(**tables)
     answer = failing.evaluate()
     assert advised_change(answer) == values
-    assert failing.with_values(values).evaluate().holds
+    assert failing.replace(**values).evaluate().holds
 
 
 def slow_payments(**web):
@@ -146,7 +146,7 @@ def test_timeouts_make_a_percentile_impossible():
     assert causes(answer) == {"psp": pytest.approx(0.0311, rel=0.01)}
     assert says(answer._advice_sentences, snapshot("psp {} times as fast"), "2.5")
     faster = {"services.psp.latency": {"p50": "1.2 s", "p99": "4.8 s"}}
-    assert slow_payments(nodes=6).with_values(faster).evaluate().holds
+    assert slow_payments(nodes=6).replace(**faster).evaluate().holds
     assert "3.1% fail ✗" in str(answer)
 
 
@@ -160,7 +160,7 @@ def test_full_threads_take_more_nodes_also_where_another_target_is_out_of_reach(
     assert threads == [pytest.approx(1.66, rel=0.005)]
     assert "6 nodes for web (now 3)" in answer._advice_sentences
     assert says(answer._advice_sentences, snapshot("does not help POST /pay"))
-    fixed = plan.with_values({"services.web.nodes": 6}).evaluate()
+    fixed = plan.replace(**{"services.web.nodes": 6}).evaluate()
     assert all("POST /pay" in missed for missed in fixed._missed_lines)
     assert advised_change(answer) == {}  # it would not meet all targets
 

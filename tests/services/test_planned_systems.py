@@ -37,16 +37,16 @@ def test_minimum_sizing_also_shrinks_replicated_stores():
 @pytest.mark.slow
 def test_an_overloaded_store_is_not_taken_for_one_without_replicas():
     """2,500 quorum reads/s cost 5,000 operations; without a zone, 16 of 24 nodes do 4,000, and 22 of 33 do 5,500."""
-    full = shop(nodes=24, capacity=250).with_values({"requests.GET /.rate": 2_500, "services.web.nodes": 12})
-    answer = full.with_values({"targets.tolerate": "zone"}).evaluate()
+    full = shop(nodes=24, capacity=250).replace(**{"requests.GET /.rate": 2_500, "services.web.nodes": 12})
+    answer = full.replace(**{"targets.tolerate": "zone"}).evaluate()
     assert starts_with(answer._finding, snapshot('Fails with one zone down: store "orders" is overloaded ({}'), "125%")
     assert advised_change(answer) == {"stores.orders.nodes": 33}
-    assert full.full_at("zone").load == pytest.approx(0.8, rel=1e-3)
-    assert full.with_values({"targets.tolerate": "zone", **advised_change(answer)}).evaluate().holds
+    assert full._full_at("zone").load == pytest.approx(0.8, rel=1e-3)
+    assert full.replace(**{"targets.tolerate": "zone", **advised_change(answer)}).evaluate().holds
 
 
 def test_an_infinite_percentile_is_shown_as_overloaded():
-    found = shop().with_values({"requests.GET /.rate": 2_000, "services.web.nodes": 1}).evaluate()
+    found = shop().replace(**{"requests.GET /.rate": 2_000, "services.web.nodes": 1}).evaluate()
     assert in_words(found.requests)["p99"].tolist() == ["overloaded"]
 
 
@@ -59,7 +59,7 @@ def test_retries_under_overload_do_not_lower_the_reported_capacity():
             requests={"GET /": {"rate": rate, "service": "web", "calls": ["db"]}},
             services={"web": {"nodes": 9, "workers": 100, "latency": "1 ms"}, "db": db},
         )
-        assert plan.headroom().numbers["requests_per_s"] == pytest.approx(1000, rel=0.03)
+        assert plan.headroom()._numbers["requests_per_s"] == pytest.approx(1000, rel=0.03)
 
 
 def test_an_availability_just_below_its_target_is_not_rounded_up():
@@ -92,10 +92,10 @@ def test_a_cost_target_without_all_prices_is_not_said_to_be_met():
         targets={"cost": 1_000}, requests={"GET /": {"rate": 10, "service": "web", "calls": ["api"]}}, services=services
     )
     assert failure(plan.evaluate()) == ("", "cost", "today", 2_700)  # the priced part alone is too much
-    unknown = plan.with_values({"targets.cost": 3_000}).evaluate()
+    unknown = plan.replace(**{"targets.cost": 3_000}).evaluate()
     assert (unknown.holds, unknown.cost, unknown.to_dict()["unpriced"]) == (True, None, ["api"])
     assert "except the cost" in unknown._finding
-    assert failure(plan.with_values({"services.api.price": 900}).evaluate()) == ("", "cost", "today", 5_400)
+    assert failure(plan.replace(**{"services.api.price": 900}).evaluate()) == ("", "cost", "today", 5_400)
 
 
 def table(reads, **keys):
@@ -142,4 +142,4 @@ def test_a_small_store_has_one_zone_per_node(store, nodes, change):
         stores={"db": {"system": store, "nodes": nodes, "capacity": 5_000}},
     )
     assert advised_change(plan.evaluate()) == change
-    assert plan.with_values(change).evaluate().holds
+    assert plan.replace(**change).evaluate().holds

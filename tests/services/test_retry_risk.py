@@ -34,13 +34,13 @@ def test_fewer_attempts_prevent_a_retry_storm():
 def test_more_nodes_prevent_a_retry_storm_if_a_target_needs_the_attempts():
     """1% of the calls take more than 100 ms: two attempts fail for 0.01% of the requests, and three for 0.0001%."""
     values = {"requests.GET /.availability": "99.995 %", "risks.down": {"node": 0.0, "zone": 0.0}}
-    plan = shop(latency={"p50": "4 ms", "p99": "100 ms"}).with_values(values)
+    plan = shop(latency={"p50": "4 ms", "p99": "100 ms"}).replace(**values)
     assert plan.evaluate().verdict.endswith(f"{RISK}use 13 nodes for db (now 10).")
-    assert "Risk" not in plan.with_values({"services.db.nodes": 13}).evaluate().verdict
+    assert "Risk" not in plan.replace(**{"services.db.nodes": 13}).evaluate().verdict
 
 
 def test_a_system_that_misses_its_targets_is_warned_too():
-    tight = shop().with_values({"requests.GET /.p99": "20 ms"}).evaluate()
+    tight = shop().replace(**{"requests.GET /.p99": "20 ms"}).evaluate()
     assert not tight.holds
     assert RISK in tight.verdict
 

@@ -40,19 +40,19 @@ def test_autoscaling_stops_at_max_replicas():
     few = emails({"max_replicas": 14})
     assert nodes(few)["the peak"] == 14
     assert advised_change(few.evaluate()) == {"services.mailer.scale.max_replicas": 15}
-    assert few.with_values(advised_change(few.evaluate())).evaluate().holds
+    assert few.replace(**advised_change(few.evaluate())).evaluate().holds
     log = {"system": "kafka", "nodes": 3, "partitions": 40}
     assert nodes(emails({"max_replicas": 50}, log))["the peak"] == 10  # 4 partitions each
 
 
 def test_headroom_of_autoscaled_consumers_is_set_by_the_highest_load():
     """Autoscaling keeps them 80% busy at lower loads; 16 of them do 256/s at that, and the sale brings 240/s."""
-    sale = emails({"max_replicas": 16}, peak=2.0, tolerate="zone").with_values({"events.sale": 4.0})
+    sale = emails({"max_replicas": 16}, peak=2.0, tolerate="zone").replace(**{"events.sale": 4.0})
     assert sale.evaluate()._finding == ("All targets met. Headroom: 7% (limit: utilisation of mailer on sale).")
 
 
 def test_saturation_assumes_the_maximum_number_of_consumers():
-    assert emails({"max_replicas": 50}).full_at().load * 60 == pytest.approx(1000)
+    assert emails({"max_replicas": 50})._full_at().load * 60 == pytest.approx(1000)
 
 
 def test_the_simulation_scales_consumers_like_the_model():

@@ -183,8 +183,8 @@ def test_a_peak_has_more_users_and_headroom_counts_them():
     assert list(found.requests["users"]) == [40, 80]
     assert "users 40 80" in " ".join(str(found).split())
     headroom = plan(users=40, think_time="3 s", p99="500 ms").headroom()
-    most = headroom.numbers["users"]
-    assert headroom.numbers["first"] == "p99 of GET / exceeds 500 ms"
+    most = headroom._numbers["users"]
+    assert headroom._numbers["first"] == "p99 of GET / exceeds 500 ms"
     for number, meets in ((most, True), (most + 1, False)):
         again = Plan.of(
             requests={"GET /": {"service": "web", "users": number, "think_time": "3 s", "p99": "500 ms"}},
@@ -195,7 +195,7 @@ def test_a_peak_has_more_users_and_headroom_counts_them():
 
 def test_a_target_that_one_user_misses():
     found = plan(users=40, think_time="3 s", p99="200 ms").headroom()
-    assert (found.numbers["users"], found.numbers["first"]) == (0, "p99 of GET / exceeds 200 ms")
+    assert (found._numbers["users"], found._numbers["first"]) == (0, "p99 of GET / exceeds 200 ms")
 
 
 def test_saturation_by_users_misses_no_target():

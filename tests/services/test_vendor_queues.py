@@ -89,7 +89,7 @@ def test_partitions_are_a_limit():
 def test_retained_data_do_not_limit_throughput():
     full = plan(1_000, system="kafka", nodes=3, partitions=60, disk=1e12)
     assert disk_space(full.evaluate()) == pytest.approx((1_000 * 1000 * 7 * days + 60 * GiB) / 1e12)
-    assert full.full_at().component == "worker"
+    assert full._full_at().component == "worker"
 
 
 @pytest.mark.slow(after=1)
@@ -206,7 +206,7 @@ def test_the_example_with_kafka():
 def test_a_message_that_is_handled_in_several_calls():
     """Five partitions for four workers: some of the three calls wait for each other."""
     asked = plan(0.01, {"nodes": 2, "workers": 2, "latency": "2 ms"}, system="kafka", nodes=3, partitions=5)
-    system = asked.with_values({"queues.events.consumer": {"to": "worker", "times": 3}}).system
+    system = asked.replace(**{"queues.events.consumer": {"to": "worker", "times": 3}}).system
     simulated = simulate(system, duration=2e7, progress=False)
     lag = situations(system)[0].of(system).lag("events")
     for share in (0.5, 0.99):

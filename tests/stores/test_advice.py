@@ -28,19 +28,19 @@ FAILS = {
 def test_the_advised_size_is_enough_and_the_smallest(system):
     small = plan(system, *FAILS[system], targets={"utilisation": "70 %"})
     if system == "elasticsearch":  # new nodes need shards to move to them
-        small = small.with_values({"placement.partitions": 4, "workload.read_fraction": 0})
+        small = small.replace(**{"placement.partitions": 4, "workload.read_fraction": 0})
     before = small.evaluate()
     assert not before.holds
     advice = before.to_dict()["advice"]
     assert list(advice["change"]) == ["cluster.nodes"]
-    grown = small.with_values(advice["change"])
+    grown = small.replace(**advice["change"])
     after = grown.evaluate()
     assert after.holds
     assert (after.model.design.nodes, after.model.design.replicas) == (advice["nodes"], advice["replicas"])
     unit = after.model.design.replicas if system == "dynamodb" else 1
     assert before._advice_sentences.startswith(f"Fix: {advice['nodes'] // unit:,} ")
     fewer = advice["nodes"] - after.model.design.step
-    assert fewer == before.model.design.nodes or not small.with_values({"cluster.nodes": fewer}).evaluate().holds
+    assert fewer == before.model.design.nodes or not small.replace(**{"cluster.nodes": fewer}).evaluate().holds
 
 
 @pytest.mark.slow(after=2)
@@ -62,7 +62,7 @@ def test_the_advised_change_tolerates_the_loss(store, tables, change):
     small = plan(*store, **tables)
     advice = advised_change(small.evaluate())
     assert advice == change
-    assert small.with_values(advice).evaluate().holds
+    assert small.replace(**advice).evaluate().holds
 
 
 @pytest.mark.slow(after=1)

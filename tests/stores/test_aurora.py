@@ -28,7 +28,7 @@ def test_the_storage_of_a_region_loses_only_its_own_zones(lost, lost_at_home):
         latency={"read": {"p50": "1 ms", "p99": "4 ms"}, "write": {"p50": "2 ms", "p99": "6 ms"}},
         targets={"write_p99": "200 ms", "tolerate": list(lost)},
     )
-    one_region = plan.with_values({"cluster.regions": None, "cluster.nodes": 3, "targets.tolerate": None})
+    one_region = plan.replace(**{"cluster.regions": None, "cluster.nodes": 3, "targets.tolerate": None})
     expected = Model(one_region.design, plan.workload).under(100, lost_at_home).writes.quantile(0.99)
     assert Model(plan.design, plan.workload).under(100, lost).writes.quantile(0.99) == pytest.approx(expected, rel=0.01)
     assert plan.evaluate().holds

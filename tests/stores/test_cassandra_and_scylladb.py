@@ -66,7 +66,7 @@ def test_random_tokens_fill_some_disks_more(nodes, zones, tokens):
     ways = {"num_tokens": tokens, "allocation": "replicas" if zones == 2 else "random"}
     work, cluster = {"object_bytes": 1000}, {"disk": 1e9}
     asked = plan("cassandra", 100, 0.5, nodes, zones, workload=work, cluster=cluster, placement=ways)
-    fullest = asked.load_balance().numbers["fullest_to_mean"]
+    fullest = asked.load_balance()._numbers["fullest_to_mean"]
     assert asked.evaluate().model.disk_use == pytest.approx(fullest * 3 / nodes, rel=0.08)
 
 

@@ -21,7 +21,7 @@ def ring(system="cassandra", read_fraction=0.0, speed="capacity", **keys):
     observation = {"observed": {"rate": 10_000, "nodes": 6, "cpu": "40%"} | MACHINE} if speed == "observed" else {}
     workload = {"rate": 10_000, "read_fraction": read_fraction}
     plan = Plan.of(system=system, workload=workload, cluster={"nodes": 6, "zones": 3} | SPEEDS[speed], **observation)
-    return plan.with_values(keys) if keys else plan
+    return plan.replace(**keys) if keys else plan
 
 
 def cpu(plan, lost=None):
@@ -68,7 +68,7 @@ def test_a_quorum_write_waits_for_another_replica_also_in_the_tail():
         cluster={"nodes": 9, "machine": "m6i.2xlarge"},
         observed={"rate": 30_000, "nodes": 9, "machine": "m6i.2xlarge", "cpu": 0.3, "write_p99": "4 ms"},
     )
-    at_one = plan.with_values({"consistency.writes": "ONE"})
+    at_one = plan.replace(**{"consistency.writes": "ONE"})
     assert 0.004 / Model(at_one.design, at_one.workload).under(30_000).writes.quantile(0.99) > 1.15
 
 

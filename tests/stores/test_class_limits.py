@@ -81,7 +81,7 @@ def test_a_class_of_opensearch_service_has_a_largest_volume(system, placement, h
     assert answer.holds is holds
     if not holds:
         assert says(text_of(answer), snapshot("a node has a volume of {} TiB (limit: {} TiB)"), 2, 1)
-        assert plan.with_values(answer._decision.fix.change).evaluate().holds
+        assert plan.replace(**answer._decision.fix.change).evaluate().holds
 
 
 @pytest.mark.parametrize(("disk_gib", "usable_gib"), [(50, 47.5 * 0.8), (1000, 950 - 20)])
@@ -92,7 +92,7 @@ def test_opensearch_reserves_a_fifth_of_a_disk_up_to_20_gib(disk_gib, usable_gib
 
 def test_a_volume_that_the_class_takes_may_fill_up_to_the_disk_target():
     plan = cluster("opensearch-service", {"rate": 10, "data": "1230 GiB"}, machine="m6g.large", disk="1 TiB")
-    assert plan.with_values({"targets.disk": 0.85}).evaluate().holds
+    assert plan.replace(**{"targets.disk": 0.85}).evaluate().holds
 
 
 def test_without_a_disk_the_data_must_fit_into_the_largest_volume():
@@ -109,14 +109,14 @@ def test_a_proposed_volume_of_msk_can_be_ordered_as_printed(rate, disk):
     answer = plan.evaluate()
     assert not answer.holds
     assert 'cluster.disk = "17.592 TB"' in text_of(answer)
-    assert plan.with_values({"cluster.disk": "17.592 TB"}).evaluate().holds
+    assert plan.replace(**{"cluster.disk": "17.592 TB"}).evaluate().holds
 
 
 @pytest.mark.slow
 def test_a_queue_gets_the_largest_volume_of_msk():
     plan = msk_queue(22_500, machine="m5.4xlarge", disk="10 TB")
     assert 'queues.log.disk = "17.592 TB"' in text_of(plan.evaluate())
-    assert plan.with_values({"queues.log.disk": "17.592 TB"}).evaluate().holds
+    assert plan.replace(**{"queues.log.disk": "17.592 TB"}).evaluate().holds
 
 
 @pytest.mark.parametrize(("system", "holds"), [("msk", False), ("kafka", True)])
@@ -159,7 +159,7 @@ def test_a_throttled_queue_gets_more_brokers():
     plan = msk_queue(72_000, machine="express.m7g.large")
     answer = plan.evaluate()
     assert not answer.holds
-    assert plan.with_values(answer._decision.fix.change).evaluate().holds
+    assert plan.replace(**answer._decision.fix.change).evaluate().holds
 
 
 @pytest.mark.parametrize(("machine", "holds"), [("kafka.t3.small", False), ("kafka.m5.large", True)])

@@ -210,7 +210,7 @@ def test_a_primary_without_slots_gets_some(tmp_path):
         lines.append(f"{i + 4:040} 10.0.1.{i}:6379@16379 slave {i:040} 0 0 {i} connected")
     plan = listed(tmp_path, lines, system="redis", workload={"rate": 25_000})
     answer = plan.load_balance()
-    assert answer.over == pytest.approx(1 / 3, abs=0.001)
+    assert answer._analysis.excess == pytest.approx(1 / 3, abs=0.001)
     assert "rebalanced slots" in answer.decision
     assert busiest(plan.replace(**answer.change)) == pytest.approx(0.625, abs=0.001)
 

@@ -69,11 +69,11 @@ def test_retained_messages_fill_the_disks_in_a_forecast():
     """At 36% per year, 64.8% of the disks become 80% after 8.2 months. With 1.1% in segments, they take 7.7."""
     alone = cluster(rate=30_000, retention="3 days", **GROWING).replace(partitions=120)
     for plan in (alone, queue(30_000, GROWING, retention="3 days")):
-        answer = plan.replace(lead_time="1 month").ask("forecast")
-        numbers = answer.numbers
+        answer = plan.replace(lead_time="1 month")._ask("forecast")
+        numbers = answer._numbers
         assert (numbers["first_missed"], numbers["runs_out"]) == ("disk", "2027-07")
         assert numbers["order_by"] < "2027-07"
-        assert plan.replace(**answer.to_dict()["steps"][-1]["change"]).ask("forecast").numbers["runs_out"] is None
+        assert plan.replace(**answer.to_dict()["steps"][-1]["change"])._ask("forecast")._numbers["runs_out"] is None
 
 
 def write_history(path, header, unit=""):
@@ -92,7 +92,7 @@ def write_history(path, header, unit=""):
 def test_retained_messages_follow_a_history(tmp_path, header, unit):
     plan = cluster(history=write_history(tmp_path / "load.csv", header, unit), retention="3 days")
     assert plan.workload.write_rate == pytest.approx(30_000, rel=0.02)
-    assert "2027-08" <= plan.ask("forecast").numbers["runs_out"] <= "2027-10"  # the trend is damped
+    assert "2027-08" <= plan._ask("forecast")._numbers["runs_out"] <= "2027-10"  # the trend is damped
     assert plan.replace(growth=0.0).workload.write_rate == pytest.approx(plan.workload.write_rate)
 
 
@@ -100,8 +100,8 @@ def test_retained_messages_follow_a_history(tmp_path, header, unit):
 def test_a_queue_follows_a_history_like_a_cluster(tmp_path):
     history = write_history(tmp_path / "load.csv", "value", "K req/s")
     alone = cluster(history=history, retention="3 days").replace(partitions=120)
-    forecasts = [plan.ask("forecast") for plan in (alone, queue(1, {"history": history}, retention="3 days"))]
-    assert len({forecast.numbers["runs_out"] for forecast in forecasts}) == 1
+    forecasts = [plan._ask("forecast") for plan in (alone, queue(1, {"history": history}, retention="3 days"))]
+    assert len({forecast._numbers["runs_out"] for forecast in forecasts}) == 1
     assert len({tuple(forecast.to_frame()["probability"]) for forecast in forecasts}) == 1
 
 

@@ -263,7 +263,7 @@ def test_the_crashes_of_followers_use_the_error_budget_but_not_their_restarts():
 
 def test_a_throttle_must_exceed_the_ingest_at_peak():
     answer = brokers(6, partitions=60, ingest="60 MB/s", retention="3 days", peak=2).moving_data(40e6)
-    assert answer.failure.longest == math.inf
+    assert answer._analysis.failure.longest == math.inf
     assert "above 60 MB/s" in answer.decision
 
 
@@ -273,19 +273,21 @@ def test_a_broker_that_must_be_replaced_is_timed_as_a_replacement():
     cluster = {"nodes": 5, "machine": "m5.2xlarge", "disk": "1.6 TB", "rebalance_bandwidth": "100 MB/s"}
     answer = Plan.of(system="kafka", workload={"ingest": "20 MB/s", "data": "2 TB"}, cluster=cluster).moving_data()
     assert starts_with(answer.decision, snapshot("Replace a failed node"))
-    assert answer.failure.longest == pytest.approx(1.2e12 / 88e6)
+    assert answer._analysis.failure.longest == pytest.approx(1.2e12 / 88e6)
 
 
 def test_a_broker_catches_up_only_above_the_ingest_of_its_partitions():
     """The other broker of a zone takes half of the partitions: 30 MB/s for 3 days."""
     plan = brokers(6, partitions=60, ingest="60 MB/s", retention="3 days")
     answer = plan.moving_data()
-    assert answer.failure.longest == math.inf
+    assert answer._analysis.failure.longest == math.inf
     assert answer.to_dict()["numbers"]["failure_seconds"] is None
     assert "above 30 MB/s" in answer.decision
     assert "falls behind" in answer.decision
     assert answer.plot() is not None
-    assert plan.moving_data(40e6).failure.longest == pytest.approx((30e6 * 3 * days + 30 * GiB) / (40e6 - 30e6))
+    assert plan.moving_data(40e6)._analysis.failure.longest == pytest.approx(
+        (30e6 * 3 * days + 30 * GiB) / (40e6 - 30e6)
+    )
 
 
 @pytest.mark.parametrize(

@@ -52,7 +52,7 @@ def test_a_spanner_node_holds_10_tib():
 )
 def test_a_default_limit_decides_like_a_stated_one(system, setting):
     default = plan(system, 1, 0.5, 3, 3, workload={"objects": 100, "object_bytes": 2e6})
-    raised, too_low = (default.with_values({"placement.max_item": limit}).evaluate() for limit in (3e6, 1e6))
+    raised, too_low = (default.replace(**{"placement.max_item": limit}).evaluate() for limit in (3e6, 1e6))
     assert not default.evaluate().holds
     assert setting in default.evaluate().verdict
     assert raised.holds
@@ -63,8 +63,8 @@ def test_a_default_limit_decides_like_a_stated_one(system, setting):
 def test_the_quota_of_a_table_ends_the_headroom():
     default = plan("dynamodb", 50_000, 0.0, None, cluster=NO_CAPACITY)
     assert "placement.max_write_units" in default.evaluate().verdict
-    assert not default.with_values({"placement.max_write_units": 40_000}).evaluate().holds
-    raised = default.with_values({"placement.max_write_units": 100_000}).evaluate()
+    assert not default.replace(**{"placement.max_write_units": 40_000}).evaluate().holds
+    raised = default.replace(**{"placement.max_write_units": 100_000}).evaluate()
     assert raised._decision.limit.factor == pytest.approx(2, rel=0.01)
 
 
@@ -80,7 +80,7 @@ def test_a_primary_of_memorydb_takes_100_mb_per_second():
 @pytest.mark.parametrize("system", ["zookeeper", "consul"])
 def test_coordination_services_keep_their_data_in_memory(system):
     cluster, shape = {"capacity": None, "machine": "i4i.xlarge"}, {"objects": 10**8, "object_bytes": 1000}
-    model = plan(system, 1000, 0.9, 3, 3, cluster=cluster, workload=shape).model_with({}).model
+    model = plan(system, 1000, 0.9, 3, 3, cluster=cluster, workload=shape)._model_with({}).model
     assert model.fullest_disk == pytest.approx(3.05, rel=0.01)
 
 
@@ -105,7 +105,7 @@ def test_a_short_peak_is_cheaper_on_demand(rate, peak, budget, cost):
 def test_a_steady_load_is_cheaper_provisioned():
     steady = plan("dynamodb", 1000, 0.5, None, cluster=NO_CAPACITY)
     assert "cluster.pricing" not in " ".join(steady.notes)
-    assert 'cluster.pricing = "reserved"' in " ".join(steady.with_values({"cluster.pricing": "on-demand"}).notes)
+    assert 'cluster.pricing = "reserved"' in " ".join(steady.replace(**{"cluster.pricing": "on-demand"}).notes)
 
 
 def test_processing_units_below_one_spanner_node_are_reported():

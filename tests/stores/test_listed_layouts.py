@@ -61,11 +61,11 @@ def utilisation(plan):
 def test_the_stated_nodes_of_a_region_resize_a_listing(listing, counts):
     plan = listed(listing(), regions={US: 6, EU: 6})
     assert utilisation(plan) == pytest.approx(0.5, rel=0.01)
-    for smaller in (listed(listing(), regions=counts), plan.with_values({"cluster.regions": counts})):
+    for smaller in (listed(listing(), regions=counts), plan.replace(**{"cluster.regions": counts})):
         assert smaller.design.regions == tuple(counts)
         assert list(map(sum, smaller.design.sizes)) == list(counts.values())
         assert utilisation(smaller) == pytest.approx(1.0, rel=0.01)
-    assert smaller.with_values(smaller.evaluate().recommended.change).evaluate().holds
+    assert smaller.replace(**smaller.evaluate().recommended.change).evaluate().holds
 
 
 def test_a_listing_with_its_own_counts_still_grows_by_nodes():
@@ -112,7 +112,7 @@ def test_a_listed_store_of_a_system_has_its_stated_nodes(nodes, holds):
         targets={"utilisation": "70%"},
     )
     assert plan.evaluate().holds == holds
-    assert any("its node list has 6" in note for note in plan.with_values({"stores.db.zones": 7}).notes)
+    assert any("its node list has 6" in note for note in plan.replace(**{"stores.db.zones": 7}).notes)
 
 
 @pytest.mark.parametrize(

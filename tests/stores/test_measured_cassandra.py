@@ -89,7 +89,7 @@ def test_there_is_no_speculative_retry_at_each_quorum():
 @pytest.mark.parametrize("layout", [{"nodes": 6, "replicas": 6, "cluster": TWO_REGIONS}, {}])
 def test_a_hedge_gains_nothing_at_each_quorum(layout):
     plan = plan_at("EACH_QUORUM", (2, 10, 50), **layout)
-    assert read_ms(plan.with_values({"clients.hedge": "20 ms"}), 0.99) == pytest.approx(read_ms(plan, 0.99), rel=0.01)
+    assert read_ms(plan.replace(**{"clients.hedge": "20 ms"}), 0.99) == pytest.approx(read_ms(plan, 0.99), rel=0.01)
 
 
 @pytest.mark.parametrize(
@@ -136,4 +136,4 @@ def test_two_replicas_overload_the_fullest_node_unless_the_tokens_were_allocated
     plan = plan_at("ONE", nodes=12, replicas=2, workload=workload, targets={"utilisation": "70%"})
     assert 1.12 <= 12 * fullest(plan.design.tables) <= 1.34
     assert not plan.evaluate().holds
-    assert plan.with_values({"placement.replication_factor": 2}).evaluate().holds
+    assert plan.replace(**{"placement.replication_factor": 2}).evaluate().holds

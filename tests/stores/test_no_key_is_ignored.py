@@ -88,7 +88,7 @@ def designs(plan):
 
 
 def losses(plan):
-    return plan.data_loss().now.per_year
+    return plan.data_loss()._analysis.planned_loss.per_year
 
 
 def scheme(name, **options):

@@ -85,7 +85,7 @@ def test_the_busiest_node_has_about_the_allocators_searches(layout):
 @each_layout
 def test_a_rebuild_takes_half_to_twice_the_allocators_time(layout):
     answer = plan_of(layout).moving_data()
-    copied = round(answer.failure_seconds * answer.bandwidth / answer.data * shard_count(layout), 6)
+    copied = round(answer.failure_seconds * answer.bandwidth / answer._analysis.data * shard_count(layout), 6)
     real = runs_of(layout, "node")[["most_received", "most_sent"]].max(axis=1)
     assert real.min() / 2 <= copied <= 2 * real.max()
 
@@ -98,5 +98,5 @@ def test_a_rebuild_takes_half_to_twice_the_allocators_time(layout):
 def test_one_partner_sends_nearly_all_shards_of_a_failed_node_in_a_large_cluster(layout, most_sent):
     """The allocator of OpenSearch 2.19.1 pairs the nodes too. These are its most copies sent, in five failures."""
     answer = plan_of(layout).moving_data()
-    copied = answer.failure_seconds * answer.bandwidth / answer.data * shard_count(layout)
+    copied = answer.failure_seconds * answer.bandwidth / answer._analysis.data * shard_count(layout)
     assert copied == pytest.approx(most_sent, rel=0.12)

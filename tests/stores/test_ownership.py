@@ -27,7 +27,7 @@ def test_each_node_gets_the_writes_that_it_owns(tmp_path, nodes, racks):
     ownership = 3 * shares / shares.sum()
     answer = plan_of(tmp_path, topology.places["zone"], [f"{share:.1%}" for share in ownership]).load_balance()
     assert answer.busy == pytest.approx(np.sort(1.8 * ownership)[::-1], abs=0.005)
-    assert answer.tokens.fullest == pytest.approx(ownership.max() / ownership.mean(), abs=0.005)
+    assert answer._tokens.fullest == pytest.approx(ownership.max() / ownership.mean(), abs=0.005)
 
 
 def test_without_ownership_the_load_is_not_called_even(tmp_path):

@@ -29,7 +29,7 @@ def test_a_product_is_known_in_any_spelling(typed, name):
 
 @pytest.mark.parametrize("name", PRODUCTS_WITHOUT_RULES)
 def test_borrowed_rules_are_named_also_after_a_change(name):
-    changed = plan(name.upper(), 100, 0.5, 6, 3).with_values({"workload.rate": 200})
+    changed = plan(name.upper(), 100, 0.5, 6, 3).replace(**{"workload.rate": 200})
     assert store_of(name) is PRODUCTS_WITHOUT_RULES[name].store
     has_own_failover = PRODUCTS_WITHOUT_RULES[name].failover
     start = f"{name} has its own failover" if has_own_failover else f"scalemodel has no specific rules for {name}"
@@ -93,7 +93,7 @@ def test_a_lock_store_in_two_zones_loses_its_majority():
     answer = described.evaluate()
     assert state(answer, "a zone lost").without_quorum == 1
     assert answer._decision.fix.change == {"placement.coordinator": {"members": 3, "zones": 3, "regions": 1}}
-    assert described.with_values(answer._decision.fix.change).evaluate().holds
+    assert described.replace(**answer._decision.fix.change).evaluate().holds
 
 
 def test_an_unstated_lock_store_is_named_where_there_are_two_sites():

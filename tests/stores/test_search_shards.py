@@ -63,7 +63,7 @@ def test_default_shards_behave_like_stated_ones(nodes, replicas):
 def test_the_fix_for_busy_searches_adds_nodes_and_replicas_or_reindexes():
     plan = busy_plan()
     answer = plan.evaluate()
-    fixed_plan = plan.with_values(answer._decision.fix.change)
+    fixed_plan = plan.replace(**answer._decision.fix.change)
     design = fixed_plan.design
     assert not answer.holds
     assert fixed_plan.evaluate().holds
@@ -78,7 +78,7 @@ def test_rolling_indices_spread_to_new_nodes():
 
 
 def test_a_store_in_a_system_keeps_its_shards():
-    plan = system_plan(1000, nodes=9, capacity=1000).with_values({"stores.index.nodes": 18, "stores.index.replicas": 3})
+    plan = system_plan(1000, nodes=9, capacity=1000).replace(**{"stores.index.nodes": 18, "stores.index.replicas": 3})
     assert plan.system.parts["index"].rules.design.tables.reads.searched == pytest.approx(4.5)
     assert any("stores.index.partitions" in note for note in plan.notes)
 

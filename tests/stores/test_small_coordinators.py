@@ -27,7 +27,7 @@ def test_the_fix_is_a_third_member():
     plan = plan_of(2, tolerate="node")
     change = plan.evaluate()._decision.fix.change
     assert change == {"placement.coordinator": {"members": 3, "zones": 1, "regions": 1}}
-    assert plan.with_values(change).evaluate().holds
+    assert plan.replace(**change).evaluate().holds
 
 
 def test_the_verdict_names_the_coordinator():

@@ -95,7 +95,7 @@ def test_the_zones_survived_are_those_of_a_coordinator_in_each_zone(system, zone
     plan = (
         plan_from(PAYMENTS, min_in_sync=1, zones=zones, replicas=zones) if system == "kafka" else servers(system, zones)
     )
-    stated = plan.with_values({"placement.coordinator": {"members": zones, "zones": zones}})
+    stated = plan.replace(**{"placement.coordinator": {"members": zones, "zones": zones}})
     assert guarantees(plan)["zone_failures_survived"] == guarantees(stated)["zone_failures_survived"] == survived
 
 
@@ -108,8 +108,8 @@ def test_a_coordinator_is_assumed_in_the_zones_of_the_plan(system, zones, tolera
     plan = servers(system, zones, rate=1_000, tolerate=tolerate)
     evaluation = plan.evaluate()
     assert evaluation.holds == holds
-    assert plan.with_values(evaluation.recommended.change).evaluate().holds
-    assert plan.with_values({"placement.coordinator": {"members": 5, "zones": 5}}).evaluate().holds
+    assert plan.replace(**evaluation.recommended.change).evaluate().holds
+    assert plan.replace(**{"placement.coordinator": {"members": 5, "zones": 5}}).evaluate().holds
 
 
 @pytest.mark.parametrize("system", ["postgresql", "mysql"])

@@ -127,10 +127,10 @@ def plan_file(system, source, keys):
     return saved("plan.toml", [f"{key} = {toml(value)}" for key, value in values.items()])
 
 
-def outcome(function, *arguments):
+def outcome(function, *arguments, **keys):
     """Return a plan, or the message that refuses it."""
     try:
-        plan = function(*arguments)
+        plan = function(*arguments, **keys)
         assert plan.design.tables
     except InputError as error:
         return str(error)
@@ -179,7 +179,7 @@ def is_used(key, value, plan, listed_plan):
     keys = {f"cluster.{name}": setting for name, setting in cluster.items()}
     if not design.placing.everywhere:
         keys["placement.replicas"] = design.replicas
-    before, after = (outcome(listed_plan.with_values, keys | change) for change in ({}, {key: value}))
+    before, after = (outcome(listed_plan.replace, **(keys | change)) for change in ({}, {key: value}))
     has_effect = not isinstance(before, str) and not isinstance(after, str) and layout(before) != layout(after)
     return not has_effect or layout(plan) != layout(listed_plan)
 
@@ -209,7 +209,7 @@ def test_a_stated_key_is_never_ignored(system, form, seed):
         values = generator.sample(all_values, (len(all_values) + 1) // 2)
         plans = []
         for value in values:
-            changed_plan = outcome(listed_plan.with_values, {key: value})
+            changed_plan = outcome(listed_plan.replace, **{key: value})
             if fault := fault_of(key, value, changed_plan, listed_plan):
                 faults.append(f"{key} = {value}: {fault}")
             stated_plan = outcome(read_plan, plan_file(system, source, base_keys | {key: value}))
@@ -230,7 +230,7 @@ def redis(shards, form="nodes", **keys):
     return plan_file("redis", redis_listing(shards, form), {"targets.tolerate": "node", **keys})
 
 
-def run(*arguments):
+def run(*arguments, **keys):
     result = CliRunner().invoke(main, arguments, catch_exceptions=False)
     return result.exit_code, " ".join(result.output.split())
 
@@ -268,7 +268,7 @@ def test_stated_replicas_protect_listed_primaries():
 @pytest.mark.slow
 def test_the_fix_for_primaries_without_replicas_is_that_without_a_listing():
     plan = read_plan(redis(own_hosts(3, 1)))
-    fixed_plan = plan.with_values(plan.evaluate().recommended.change)
+    fixed_plan = plan.replace(**plan.evaluate().recommended.change)
     assert (fixed_plan.design.replicas, fixed_plan.design.nodes) == (2, 6)
     assert fixed_plan.evaluate().holds
 
@@ -292,8 +292,8 @@ def system_with(**keys):
 def test_a_store_of_a_system_has_its_stated_replicas():
     plan = system_with(**{"from": redis_listing(own_hosts(3, 1))})
     assert not plan.evaluate().holds
-    assert plan.with_values({"db.replicas": 2}).evaluate().holds
-    assert plan.with_values(plan.evaluate().recommended.change).evaluate().holds
+    assert plan.replace(**{"db.replicas": 2}).evaluate().holds
+    assert plan.replace(**plan.evaluate().recommended.change).evaluate().holds
 
 
 @pytest.mark.slow

@@ -171,7 +171,7 @@ def test_readers_of_aurora_share_the_reads():
     answer = three.evaluate()
     assert not answer.holds
     assert advised_change(answer) == {"cluster.nodes": 5}
-    assert busiest(three.with_values(advised_change(answer)).evaluate()) == pytest.approx(0.835, rel=0.01)
+    assert busiest(three.replace(**advised_change(answer)).evaluate()) == pytest.approx(0.835, rel=0.01)
 
 
 def test_aurora_has_no_more_than_fifteen_readers():

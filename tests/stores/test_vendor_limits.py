@@ -105,7 +105,7 @@ def test_a_volume_of_msk_takes_250_mib_per_second_unless_more_is_provisioned(key
 def test_brokers_that_write_more_than_their_volumes_take_fail():
     answer = brokers().evaluate()
     assert not answer.holds
-    assert brokers().with_values(answer._decision.fix.change).evaluate().holds
+    assert brokers().replace(**answer._decision.fix.change).evaluate().holds
     assert brokers("kafka").evaluate().holds
 
 

@@ -20,7 +20,7 @@ def replica_set(members, system="mongodb", **cluster):
 @pytest.mark.parametrize("members", [8, 9, 12])
 def test_members_without_a_vote_add_no_availability(members):
     seven, more = compare({"seven": replica_set(7), "more": replica_set(members)}).options
-    assert more.figures.downtime == pytest.approx(seven.figures.downtime)
+    assert more._record.figures.downtime == pytest.approx(seven._record.figures.downtime)
     guarantees = more._record.guarantees[""]
     assert (guarantees.nodes, guarantees.write_copies) == (3, 4)
 

@@ -47,7 +47,7 @@ def test_an_assumed_shard_is_rebuilt_as_a_whole():
 def test_a_rebuild_waits_for_the_busiest_sender():
     """Ten nodes receive a shard of 50 GB each, but one partner sends nine."""
     answer = index((4, 4, 4), "3 TB", partitions=60).moving_data()
-    assert answer.failure.moved == pytest.approx(10 * 50e9)
+    assert answer._analysis.failure.moved == pytest.approx(10 * 50e9)
     assert answer.failure_seconds == pytest.approx(9 * 50e9 / 25e6)
 
 
@@ -126,7 +126,9 @@ def test_assumed_shards_are_like_stated_ones_except_for_the_cost_of_a_search(siz
     assert figures(assumed, "utilisation") == pytest.approx(loads * searched / whole, rel=0.001)
     assert assumed.design.tables.held == pytest.approx(stated.design.tables.held)
     assert figures(assumed, "disk") == pytest.approx(figures(stated, "disk"))
-    assert assumed.moving_data().failure.seconds == pytest.approx(stated.moving_data().failure.seconds)
+    assert assumed.moving_data()._analysis.failure.seconds == pytest.approx(
+        stated.moving_data()._analysis.failure.seconds
+    )
 
 
 @pytest.mark.parametrize("copies", [2, 3, 4])
@@ -157,7 +159,7 @@ def resized(nodes, zone_count, copies, **changes):
         cluster={"nodes": nodes, "zones": zone_count, "capacity": 12_000},
         placement={"replicas": copies},
         targets={"utilisation": "70%", "tolerate": "zone"},
-    ).with_values(changes)
+    ).replace(**changes)
 
 
 @pytest.mark.parametrize(
@@ -186,7 +188,7 @@ def test_a_third_copy_on_more_nodes_relieves_an_index():
 
 def test_a_rebuild_copies_the_fullest_node_although_another_zone_is_empty():
     answer = resized(3, 3, 2, **{"cluster.nodes": 12, "cluster.zones": 4}).moving_data()
-    assert answer.failure.moved == pytest.approx(2 / 3 * answer.data)
+    assert answer._analysis.failure.moved == pytest.approx(2 / 3 * answer._analysis.data)
 
 
 def test_without_zone_awareness_both_copies_can_share_a_zone():

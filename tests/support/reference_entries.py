@@ -26,15 +26,18 @@ def public_names(subject):
 
 def taught_classes():
     """Plans and their results. No subject exports the classes of answers."""
-    from scalemodel.plan.values.taught import Taught
+    from scalemodel.plan.base_plan import BasePlan
+    from scalemodel.plan.evaluation.verdict import Verdict
+    from scalemodel.plan.questions import Result
+    from scalemodel.plan.search.comparison.comparison import Comparison
 
     for module in pkgutil.iter_modules(import_module("scalemodel.plan.questions").__path__):
         import_module(f"scalemodel.plan.questions.{module.name}")
     public_names("plan")
-    classes = [Taught]
+    classes = [BasePlan, Verdict, Result, Comparison]
     for base in classes:
         classes += [kind for kind in base.__subclasses__() if kind.__module__.startswith("scalemodel.")]
-    return {kind.__name__: kind for kind in classes[1:]}
+    return {kind.__name__: kind for kind in classes}
 
 
 def function_of(member):
@@ -48,9 +51,9 @@ def function_of(member):
 
 
 def members_of(kind):
-    """The public methods and properties that the library gives a class, or its taught ones."""
+    """The public methods and properties that the library gives a class."""
     owners = [owner for owner in kind.__mro__ if owner.__module__.startswith("scalemodel.")]
-    names = getattr(kind, "_documented_names", None) or {name for owner in owners for name in vars(owner)}
+    names = {name for owner in owners for name in vars(owner)}
     names = set(names).difference(getattr(kind, "__dataclass_fields__", ()))  # a default can be a function
     members = {name: inspect.getattr_static(kind, name, None) for name in sorted(names) if not name.startswith("_")}
     return {name: member for name, member in members.items() if function_of(member)}

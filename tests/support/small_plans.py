@@ -45,7 +45,7 @@ ORDERS: dict[str, Any] = {
 def orders(**changes: Any) -> Plan:
     """Return the plan of an order store, with other values under some keys: ``workload__rate=50_000``."""
     changes = {key: WholeTable(value) if isinstance(value, dict) else value for key, value in changes.items()}
-    return Plan.of(**ORDERS).with_values({key.replace("__", "."): value for key, value in changes.items()})
+    return Plan.of(**ORDERS).replace(**{key.replace("__", "."): value for key, value in changes.items()})
 
 
 def even(**changes: Any) -> Plan:

@@ -216,7 +216,7 @@ def test_a_search_keeps_the_rows_of_caches_that_it_does_not_recommend(tmp_path, 
     plan = cluster(cache={"objects": 50_000, "price": 5000}, observed=observed)
     result = search(plan, cache=[0, 1000], store=tmp_path)
     assert json.loads((tmp_path / "manifest.json").read_text(encoding="utf-8"))["points"] == 2
-    assert plan.with_values(result.change).design.cache == plan.design.cache
+    assert plan.replace(**result.change).design.cache == plan.design.cache
     if search is explore:
         assert result.table["cache"].tolist() == ["none", "1 k objects"]
         assert says(result.title, snapshot("not in the table"))

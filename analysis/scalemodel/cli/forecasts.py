@@ -54,13 +54,13 @@ def print_forecast(
     today = datetime.date.today()
     start = plan._timeline.start
     if start is None:
-        plan = plan.with_values({"workload.as_of": today})
-    answer = plan.ask("forecast", **options_of(question_of("forecast"), options))
+        plan = plan._with_values({"workload.as_of": today})
+    answer = plan._ask("forecast", **options_of(question_of("forecast"), options))
     if picture is not None:
         save(answer, picture)
     if as_json:
         echo(json.dumps({"question": "forecast"} | answer.to_dict(), indent=2))
         return
-    echo_answer(answer.details() if everything and answer.applies else str(answer))
+    echo_answer(answer.full_text() if everything and answer.applies else str(answer))
     if start is not None and (age := (today - start).days) > MAX_AGE_DAYS:
         echo(f"The forecast starts on {start}, {age:,} days ago. Update the plan's load.")

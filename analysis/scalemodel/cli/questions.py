@@ -105,7 +105,7 @@ def ask(
     if question_entry.name == "forecast":  # the only answer that depends on the clock
         print_forecast(plan, options, picture, as_json=as_json, everything=everything)
         return
-    answer = plan.ask(question_entry.name, **options_of(question_entry, options))
+    answer = plan._ask(question_entry.name, **options_of(question_entry, options))
     if picture is not None:
         save(answer, picture)
     if as_json:

@@ -114,12 +114,12 @@ class CacheTarget:
         """
         if isinstance(popularity := answer.plan.workload.popularity, Traced):
             return cls.of_log(popularity.recording.trace, hit_ratio, answer.object_bytes)
-        curve = answer.miss_curve
+        curve = answer._analysis.miss_curve
         ratio, is_reached, objects = _smallest_size(curve, _share(hit_ratio))
         basis = "This is estimated from the popularity of the keys. It includes the misses after writes and expiries."
         if curve.method == "one observation":
             basis = "This is estimated from the observed hits, for a quarter to four times their memory."
-        return cls(ratio, is_reached, objects, objects * answer.object_memory, basis, curve)
+        return cls(ratio, is_reached, objects, objects * answer._analysis.object_memory, basis, curve)
 
 
 def _mean_bytes(object_bytes: float | ObjectSize | None) -> float:

@@ -70,7 +70,7 @@ def with_parameters(
         percentiles = _percentiles(p50, p99)
         values |= {"latency.read": percentiles, "latency.write": percentiles}
         replaced_readings |= {"read_p99", "write_p99"}
-    return cast(P, plan.with_values(values | _without_readings(plan, replaced_readings)))
+    return cast(P, plan._with_values(values | _without_readings(plan, replaced_readings)))
 
 
 def _sizes(plan: Plan, nodes: int) -> dict[str, Any]:

@@ -17,7 +17,7 @@ import scalemodel
 from scalemodel.display import Shown
 from scalemodel.plan import Evaluation, Plan, SystemPlan
 from scalemodel.plan.questions import QUESTIONS
-from scalemodel.plan.values.taught import Taught
+from scalemodel.plan.values.pickled import OfOneRelease
 
 from .pages import toctree, write
 
@@ -176,8 +176,8 @@ def _docstring_page(task: Task, guide: str, name_by_id: dict[int, str]) -> str:
 
 def _class_directive(name: str, member: type, name_by_id: dict[int, str]) -> str:
     """Document a class with the members that it inherits, but link to a base class that has its own entry."""
-    if issubclass(member, Taught):
-        return _taught_directive(name, member)
+    if issubclass(member, OfOneRelease):
+        return _plan_directive(name, member)
     # Nearly every result is a `Shown`, and overrides all of its public members.
     documented_bases = [base for base in member.__mro__[1:] if id(base) in name_by_id and base is not Shown]
     foreign_bases = [base for base in member.__mro__ if not base.__module__.startswith("scalemodel")]
@@ -196,11 +196,10 @@ def _stand_in_properties(member: type) -> list[str]:
     return [name for name in names if isinstance(getattr(member, name, None), property)]
 
 
-def _taught_directive(name: str, member: type[Taught]) -> str:
-    """Document the taught names of a class. Its docstring describes those that are fields."""
-    names = ", ".join(
-        taught for taught in member._documented_names if taught not in getattr(member, "__dataclass_fields__", ())
-    )
+def _plan_directive(name: str, member: type) -> str:
+    """Document a plan or one of its results, whose constructor is not for users. Its docstring describes the fields."""
+    fields = getattr(member, "__dataclass_fields__", ())
+    names = ", ".join(attribute for attribute in dir(member) if attribute[0] != "_" and attribute not in fields)
     return f".. autoclass:: {name}()\n   :members: {names}\n   :member-order: alphabetical\n"
 
 

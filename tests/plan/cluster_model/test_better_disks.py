@@ -110,7 +110,7 @@ def test_more_iops_bandwidth_or_disk_never_lower_the_headroom(system, measuremen
     plan = Plan.of(**tables)
     for key, amounts in AMOUNTS.items():
         edited_files = [Plan.of(**tables | {"cluster": tables["cluster"] | {key: amount}}) for amount in amounts]
-        changed_plans = [plan.with_values({f"cluster.{key}": amount}) for amount in amounts[::2]]
+        changed_plans = [plan.replace(**{f"cluster.{key}": amount}) for amount in amounts[::2]]
         for plans in (edited_files, changed_plans):
             headrooms = [variant.evaluate().headroom for variant in plans]
             assert all(1 + more >= 0.998 * (1 + less) for less, more in pairwise(headrooms)), (key, headrooms)

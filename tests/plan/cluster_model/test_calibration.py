@@ -153,7 +153,7 @@ def test_another_store_keeps_only_the_data():
     assert [correction.resource for correction in corrections_of(option.plan)] == ["disk"]
     assert state_of(option.plan).resources["disk space"] == pytest.approx(0.45)
     assert cpu_of(option.plan) == pytest.approx(0.153 / 2, abs=0.001)
-    assert any("the measured store was postgresql" in note for note in option.notes)
+    assert any("the measured store was postgresql" in note for note in option._record.notes)
 
 
 def test_a_change_that_states_the_capacity_replaces_the_observed_cpu():

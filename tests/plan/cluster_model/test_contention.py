@@ -85,7 +85,7 @@ def assert_that_the_observed_p99_holds(system, seconds, cpu):
     variations = plan.evaluate()._decision.variations
     assert {"cpu", "contention"} <= {variation.name for variation in variations}
     for end in (None, *(end for variation in variations for end in variation.ends)):
-        varied = TriedDesign(plan._model, plan.model_with).at(end)
+        varied = TriedDesign(plan._model, plan._model_with).at(end)
         assert p99(varied, 9000) == pytest.approx(seconds, rel=0.01), end
         assert p99(varied, 9000, side="writes") == pytest.approx(1.5 * seconds, rel=0.01), end
 
@@ -161,7 +161,7 @@ def test_defaults(system, without_latency, with_latency):
     cluster = {} if system == "dynamodb" else {"nodes": 6, "capacity": 9000}
     plan = Plan.of(system=system, workload={"rate": 1000}, cluster=cluster)
     assert plan.design.latency.contention == without_latency
-    assert plan.with_values({"latency.read": IDLE}).design.latency.contention == with_latency
+    assert plan.replace(**{"latency.read": IDLE}).design.latency.contention == with_latency
 
 
 @pytest.mark.parametrize("value", [-1, 50, "high", "5 ms", math.nan, True])
@@ -189,9 +189,9 @@ def test_a_constant_latency_is_stretched_too():
 
 
 def test_sensitivity_keeps_the_contention_of_a_custom_store_whose_latency_it_states():
-    plan = server("custom").with_values({"latency.read": None, "targets.read_p99": 0.01})
+    plan = server("custom").replace(**{"latency.read": None, "targets.read_p99": 0.01})
     (varied,) = (varied for varied in cluster_inputs(plan, 0.25) if varied.key == "latency.read")
-    assert p99(plan.with_values(varied.keys_for(varied.high)), 20_000) == pytest.approx(3 * 0.002 * 1.5, rel=0.01)
+    assert p99(plan.replace(**varied.keys_for(varied.high)), 20_000) == pytest.approx(3 * 0.002 * 1.5, rel=0.01)
 
 
 @pytest.mark.parametrize(
@@ -199,7 +199,7 @@ def test_sensitivity_keeps_the_contention_of_a_custom_store_whose_latency_it_sta
 )
 def test_a_store_of_a_system_has_its_contention(latency, idle_p99):
     plan = shop(**({} if latency is None else {"latency": latency}))
-    for changed, factor in ((plan, 1.5), (plan.with_values({f"stores.db.{KEY}": 2}), 3)):
+    for changed, factor in ((plan, 1.5), (plan.replace(**{f"stores.db.{KEY}": 2}), 3)):
         model = changed._model
         response = model.state_of("api", model.demand.at_peak).response("get")
         assert response.quantile(0.99) == pytest.approx(factor * idle_p99, rel=0.02)
@@ -248,7 +248,7 @@ def test_a_review_takes_a_new_contention_for_that_of_the_observed_nodes(edit, st
 
 def test_the_question_has_the_limit_and_the_levers():
     """12 ms at 50%. The target is 2.5 times the idle p99, which is reached at 75%."""
-    plan = server().with_values({"targets.read_p99": 0.02})
+    plan = server().replace(**{"targets.read_p99": 0.02})
     answer = plan.tail_latency()
     assert answer.worst_read_p99 == pytest.approx(0.012, rel=0.01)
     assert answer.max_rate == pytest.approx(30_000, rel=0.01)
@@ -258,16 +258,16 @@ def test_the_question_has_the_limit_and_the_levers():
 
 def test_the_question_is_about_writes_if_their_target_is_the_tighter_one():
     values = {"read_fraction": 0.6, "targets.read_p99": 0.05, "targets.write_p99": 0.01}
-    assert server().with_values(values).tail_latency().decision.startswith("The estimated write p99")
+    assert server().replace(**values).tail_latency().decision.startswith("The estimated write p99")
 
 
 @pytest.mark.weekly
 def test_a_gain_from_hedging_says_that_one_p99_gives_no_shape():
-    plan = orders().with_values({"consistency.reads": "ONE"})  # at a quorum, hedges cost these busy nodes their gain
+    plan = orders().replace(**{"consistency.reads": "ONE"})  # at a quorum, hedges cost these busy nodes their gain
     assert says(" ".join(plan.tail_latency().reasons), snapshot("are assumed. State their percentiles in latency.read"))
     shape = {"latency.read": {"p50": 0.0006, "p95": 0.0015, "p99": 0.0055}}
-    stated = plan.with_values(shape).tail_latency()
-    assert stated.faster
+    stated = plan.replace(**shape).tail_latency()
+    assert stated._analysis.hedge_is_faster
     assert "State their percentiles in latency.read" not in " ".join(stated.reasons)
 
 

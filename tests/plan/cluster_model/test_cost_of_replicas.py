@@ -61,7 +61,7 @@ def test_quorum_writes_are_no_faster_with_more_replicas_than_with_one(system, no
         "read_fraction": read_fraction,
         "latency.write": {"p50": "1 ms", "p99": p99},
     }
-    plan = Plan.of(**starter_tables(system)).with_values(values)
+    plan = Plan.of(**starter_tables(system)).replace(**values)
     one, *more = (peak(plan.replace(replicas=count)).writes.quantile([0.5, 0.99, 0.999]) for count in (1, 3, 5))
     assert (np.array(more) >= one).all()
 
@@ -113,13 +113,13 @@ def test_a_leader_works_for_each_follower(node):
 
 def test_reading_one_replica_instead_of_two_saves_less_than_half():
     plan = observed_plan("cassandra", 60_000, 1, {"nodes": 15, "zones": 3, "machine": "i4i.2xlarge"}, {"cpu": "68%"})
-    smaller = plan.with_values({"consistency.reads": "ONE", "nodes": 9})
+    smaller = plan.replace(**{"consistency.reads": "ONE", "nodes": 9})
     assert peak(smaller).utilisation.median == pytest.approx(0.68 * 15 / 9 / 1.4, rel=0.02)
 
 
 @pytest.mark.parametrize("speed", [{"capacity": 10_000}, {"cluster.cpu": {"read": "100 us", "write": "100 us"}}])
 def test_a_stated_speed_counts_only_operations_on_replicas(speed):
-    plan = observed_plan("zookeeper", 6_000, 0, {"nodes": 3, "vcpu": 4}, {"cpu": "60%"}).with_values(speed)
+    plan = observed_plan("zookeeper", 6_000, 0, {"nodes": 3, "vcpu": 4}, {"cpu": "60%"}).replace(**speed)
     assert peak(plan.replace(nodes=7)).utilisation.median == pytest.approx(peak(plan).utilisation.median)
 
 
@@ -128,7 +128,7 @@ def test_a_write_latency_that_follows_from_observed_reads_is_a_guess():
     measurements = {"cpu": "34%", "read_p99": "5 ms"}
     plan = observed_plan("cockroachdb", 5_400, 0.95, {"nodes": 5}, measurements, targets={"write_p99": "7 ms"})
     assert guessed_keys(plan) == ["observed.write_p99"]
-    assert guessed_keys(plan.with_values({"observed.write_p99": "5 ms"})) == []
+    assert guessed_keys(plan.replace(**{"observed.write_p99": "5 ms"})) == []
 
 
 @pytest.mark.slow
@@ -142,7 +142,7 @@ def test_a_write_latency_that_was_observed_at_another_level_is_a_guess(level, ke
 
 def test_the_mean_latency_is_finite_until_a_node_is_overloaded():
     plan = Plan.of(system="cassandra", workload={"rate": 20_000, "peak": 1}, cluster={"nodes": 3, "capacity": 100_000})
-    cached = plan.with_values({"workload.objects": 1_000, "cache.objects": 500})
+    cached = plan.replace(**{"workload.objects": 1_000, "cache.objects": 500})
     assert peak(plan).reads.mean() == pytest.approx(0.99e-3, rel=0.01)
     for latency in (peak(plan).reads, peak(plan).writes, peak(cached).reads):
         assert latency.mean() == pytest.approx(latency.quantile((np.arange(5_000) + 0.5) / 5_000).mean(), rel=0.02)
@@ -178,7 +178,7 @@ def test_the_observed_replicas_and_a_clear_verdict_need_no_caveat(replicas, limi
 
 def test_the_range_follows_the_replicas_of_every_table():
     plan = writing_ring(3, "40%", targets={"utilisation": "52%"}, tables={"log": {"share": "50%", "replicas": 3}})
-    (estimate,) = plan.with_values({"tables.log.replicas": 5}).evaluate()._decision.verdict_estimates
+    (estimate,) = plan.replace(**{"tables.log.replicas": 5}).evaluate()._decision.verdict_estimates
     assert estimate.end.value == "1.3 times the observed CPU time"  # the mean write has 4 replicas instead of 3
 
 

@@ -52,7 +52,7 @@ def test_the_summary_of_a_report_names_the_alternative_that_passes():
     alternatives."1+1+1".cluster.regions = { eu-west-1 = 1, eu-central-1 = 1, us-east-1 = 1 }
     """
     plan = plan_from(BOOKINGS + alternatives, tolerate="region")
-    parts = page_parts(plan, plan.ask)
+    parts = page_parts(plan, plan._ask)
     assert parts["summary"].recommendation == 'The alternative "1+1+1" meets all targets.'
     assert parts["actions"][0].section == "alternatives"
     assert not any("No change was found" in action.text for action in parts["actions"])

@@ -90,7 +90,7 @@ def test_freshness_in_uneven_regions_agrees_with_all_pairs_of_quorums(counts):
 
 def test_a_lower_minimum_in_sync_never_shows_more_copies():
     answers = [store("kafka", min_in_sync=minimum).consistency() for minimum in (1, 2, 3)]
-    assert [answer.today.stored for answer in answers] == [1, 2, 3]
+    assert [answer._analysis.current.stored for answer in answers] == [1, 2, 3]
     assert says(answers[0].decision, snapshot("can lose acknowledged writes while replicas lag"))
     assert not answers[0].change
 

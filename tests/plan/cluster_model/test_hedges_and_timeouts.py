@@ -76,7 +76,7 @@ def test_each_late_read_loads_one_more_replica_and_a_second_coordinator_repeats_
 def test_an_immediate_hedge_doubles_the_reads_of_any_store(system):
     cluster = {} if system == "dynamodb" else {"nodes": 6, "capacity": 10_000}
     plan = Plan.of(system=system, workload={"rate": 500, "read_fraction": 1}, cluster=cluster)
-    with_hedge = plan.with_values({"clients.hedge": "1 us"})
+    with_hedge = plan.replace(**{"clients.hedge": "1 us"})
     assert peak(with_hedge).utilisation.median == pytest.approx(2 * peak(plan).utilisation.median, rel=0.01)
 
 
@@ -97,7 +97,7 @@ def test_hedges_that_overload_the_nodes_allow_no_recovery():
 
 
 def test_the_headroom_includes_the_hedges_that_more_load_causes():
-    plan = hedged("8 ms", budget="window").with_values({"targets.read_p99": None, "targets.utilisation": 0.4})
+    plan = hedged("8 ms", budget="window").replace(**{"targets.read_p99": None, "targets.utilisation": 0.4})
     at_limit = plan.replace(rate=20_000 * plan.evaluate()._decision.limit.factor)
     assert peak(at_limit).utilisation.median == pytest.approx(0.4, rel=0.005)
 
@@ -106,7 +106,7 @@ def test_the_headroom_includes_the_hedges_that_more_load_causes():
 @pytest.mark.weekly(unless=["QUORUM-0.3", "ONE-0.7"])
 @pytest.mark.parametrize(("level", "correlation"), [("QUORUM", 0.3), ("ONE", 0.3), ("QUORUM", 0), ("ONE", 0.7)])
 def test_evenly_loaded_nodes_have_the_latency_of_the_library(level, correlation):
-    answer = Plan.of(**HEAVY_TAIL).with_values({"consistency.reads": level}).tail_latency(correlation=correlation)
+    answer = Plan.of(**HEAVY_TAIL).replace(**{"consistency.reads": level}).tail_latency(correlation=correlation)
     library = answer.speculative
     gain = library.seconds(library.best) / library.seconds(1.0)
     assert answer.read_p99_with_one_more / answer.read_p99 == pytest.approx(gain, rel=0.03)
@@ -122,10 +122,10 @@ def test_evenly_loaded_nodes_have_the_latency_of_the_library(level, correlation)
 )
 def test_the_advised_hedge_gives_the_promised_p99(rate, read_fraction, level, extra):
     values = {"rate": rate, "read_fraction": read_fraction, "consistency.reads": level, "workload.objects": 10**6}
-    plan = Plan.of(**HEAVY_TAIL).with_values(values | extra)
+    plan = Plan.of(**HEAVY_TAIL).replace(**(values | extra))
     answer = plan.tail_latency()
-    assume(answer.faster)
-    applied = plan.with_values(dict(re.findall(r'(\S+) = "(.+?)"', _keys_text(answer._analysis))))
+    assume(answer._analysis.hedge_is_faster)
+    applied = plan.replace(**dict(re.findall(r'(\S+) = "(.+?)"', _keys_text(answer._analysis))))
     assert peak(applied).reads.quantile(0.99) == pytest.approx(answer.read_p99_with_one_more, rel=0.03)
     assert peak(applied).model.recovery < math.inf
 
@@ -136,7 +136,7 @@ def test_the_advised_hedge_gives_the_promised_p99(rate, read_fraction, level, ex
 def test_an_observation_includes_the_settings_of_its_clients(clients):
     plan = Plan.of(**OBSERVED, clients=clients)
     assert (peak(plan).resources["CPU"], peak(plan).reads.quantile(0.99)) == pytest.approx((0.5, 0.02), rel=0.005)
-    assert peak(plan.with_values({f"clients.{key}": None for key in clients})).resources["CPU"] < 0.49
+    assert peak(plan.replace(**{f"clients.{key}": None for key in clients})).resources["CPU"] < 0.49
 
 
 @pytest.mark.weekly
@@ -166,7 +166,7 @@ def test_the_verdict_names_the_timeout_and_advises_a_longer_one():
         evaluation.verdict, snapshot("{} of the requests fail, because they exceed the timeout of {} ms"), "36%", 5
     )
     assert list(evaluation.recommended.change) == ["clients.timeout"]
-    assert plan.with_values(evaluation.recommended.change).evaluate().holds
+    assert plan.replace(**evaluation.recommended.change).evaluate().holds
 
 
 @pytest.mark.parametrize("attempts", [1, 2, 3])
@@ -180,7 +180,7 @@ def test_a_request_fails_if_every_attempt_times_out_and_each_retry_is_load(attem
 def test_timeouts_at_peak_get_a_warning_and_miss_a_latency_target():
     plan = exponential(contention=1, timeout="80 ms").replace(peak=3)  # exp(-8 × 0.4) of the reads at peak
     assert says(" ".join(plan.evaluate().to_dict()["warnings"]), snapshot("{} of the requests at peak fail"), "4.1%")
-    evaluation = plan.with_values({"targets.read_p99": "1 s"}).evaluate()
+    evaluation = plan.replace(**{"targets.read_p99": "1 s"}).evaluate()
     assert evaluation._decision.failure.measured.failed == pytest.approx(math.exp(-3.2), rel=0.01)
     assert evaluation._decision.limit.factor == pytest.approx((1 - math.log(100) / 8) / 0.6, rel=0.01)
     assert says(evaluation.verdict, snapshot("{} of the reads fail"), "4.1%")

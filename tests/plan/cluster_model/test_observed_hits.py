@@ -79,7 +79,7 @@ def state(plan, cold=False):
 
 
 def resized(plan, factor):
-    return plan.with_values({"cache.objects": round(factor * plan.design.cache.size)})
+    return plan.replace(**{"cache.objects": round(factor * plan.design.cache.size)})
 
 
 def guesses(plan):
@@ -115,7 +115,7 @@ def test_library_cluster_and_system_agree_by_edit_or_replace(seed, read):
     text = OBSERVED_SYSTEM.replace('"87%"', str(hits))
     for system in (
         read(text.replace("nodes = 4\n", f"nodes = {nodes}\n")),
-        read(text).with_values({"items.nodes": nodes}),
+        read(text).replace(**{"items.nodes": nodes}),
     ):
         assert system.system.parts["items"].hits == pytest.approx(expected)
         assert system.evaluate()._decision.limit.factor == pytest.approx(
@@ -144,9 +144,9 @@ def test_a_cache_that_its_ttl_keeps_from_filling_gains_nothing_from_memory(seed)
     hits = tables["observed"]["hits"]
     plan = Plan.of(**tables)
     assert [state(resized(plan, factor)).hit_ratio for factor in (0.5, 2, 4)] == pytest.approx([hits] * 3)
-    assert state(plan.with_values({"cache.ttl": 2})).hit_ratio > hits
+    assert state(plan.replace(**{"cache.ttl": 2})).hit_ratio > hits
     half_of_the_contents = 50_000 * (1 - hits) * 0.5 / 2
-    smaller = plan.with_values({"cache.objects": half_of_the_contents})
+    smaller = plan.replace(**{"cache.objects": half_of_the_contents})
     assert state(smaller).hit_ratio == pytest.approx(by_rule(hits, 0.5))
 
 
@@ -161,7 +161,7 @@ def test_the_guess_is_named_only_where_it_decides(seed):
     assert "observed.hits" not in str(plan.evaluate())
     highest_cpu = 0.25 * misses**0.5**0.5 / misses
     for limit, decides in [(0.24, False), (0.251, True), (0.99 * highest_cpu, True), (1.01 * highest_cpu, False)]:
-        assert ("hit_ratio" in guesses(resized(plan, 0.5).with_values({"targets.utilisation": limit}))) == decides
+        assert ("hit_ratio" in guesses(resized(plan, 0.5).replace(**{"targets.utilisation": limit}))) == decides
 
 
 @pytest.mark.slow(after=2)
@@ -205,7 +205,7 @@ def test_a_review_accepts_a_new_measurement(text, tmp_path, monkeypatch):
 
 def test_the_database_follows_the_misses(read):
     plan = read(CLUSTER)
-    states = [state(plan.with_values({"cache.bytes": size})) for size in ("6.5 GB", "13 GB", "52 GB")]
+    states = [state(plan.replace(**{"cache.bytes": size})) for size in ("6.5 GB", "13 GB", "52 GB")]
     assert [peak.hit_ratio for peak in states] == pytest.approx([0.79, 0.83, 0.90], abs=0.005)
     assert [peak.utilisation.median for peak in states] == pytest.approx([0.83, 0.68, 0.45], abs=0.005)
     assert plan.cold_cache().busiest_utilisation_without_cache == pytest.approx(3.21, abs=0.005)
@@ -231,7 +231,7 @@ def test_a_refill_takes_one_miss_for_each_object(read):
     ids=str,
 )
 def test_other_changes(values, hits, read):
-    assert state(read(CLUSTER).with_values(values)).hit_ratio == pytest.approx(hits)
+    assert state(read(CLUSTER).replace(**values)).hit_ratio == pytest.approx(hits)
 
 
 def test_a_forecast_loses_hits_as_the_data_grows(read):
@@ -255,14 +255,14 @@ def test_a_cache_without_objects_is_listed_as_not_checked(read):
 
 @pytest.mark.slow
 def test_an_unmeasured_cache_tries_a_typical_hit_ratio(read):
-    assert "hit_ratio" in guesses(read(UNMEASURED).with_values({"cache.bytes": "6.5 GB"}))
+    assert "hit_ratio" in guesses(read(UNMEASURED).replace(**{"cache.bytes": "6.5 GB"}))
     assert "hit_ratio" not in guesses(read(UNMEASURED))
 
 
 @pytest.mark.weekly
 def test_advice_keeps_a_running_cache(read):
     plan = read(CLUSTER)
-    assert plan.with_values(plan.cache_size().change).design.cache is not None
+    assert plan.replace(**plan.cache_size().change).design.cache is not None
     plan = read(UNMEASURED)
     assert not plan.cache_size().change
     assert plan.cache_size().cost_without_cache > 0, "programs compute with this figure"
@@ -285,7 +285,7 @@ def test_a_new_cache_must_beat_the_recommended_option():
         targets={"utilisation": "70%", "tolerate": "zone"},
     )
     answer = plan.cache_size()
-    assert answer.best.cost > plan.evaluate().options[0].cost
+    assert answer._analysis.best.cost > plan.evaluate().options[0].cost
     assert not answer.pays
     assert "not advised" in " ".join(plan.cold_cache().reasons)
 
@@ -313,14 +313,14 @@ def test_a_quarter_of_the_memory_overloads_the_store(text, read):
 @systems
 def test_a_search_pays_for_the_misses(text, read):
     plan = read(text + '[explore]\n"items.nodes" = [1, 2, 4]')
-    parts = plan.with_values(plan.optimize().change).system.parts
+    parts = plan.replace(**plan.optimize().change).system.parts
     assert (parts["items"].nodes, parts["db"].nodes) == (2, 4)
     assert parts["items"].hits == pytest.approx(by_rule(0.87, 0.5), abs=1e-4)
 
 
 @systems
 def test_restated_hits_are_kept(text, read):
-    assert read(text).with_values({"items.nodes": 2, "items.hits": 0.87}).system.parts["items"].hits == pytest.approx(
+    assert read(text).replace(**{"items.nodes": 2, "items.hits": 0.87}).system.parts["items"].hits == pytest.approx(
         0.87
     )
 
@@ -336,7 +336,7 @@ def test_a_store_with_a_cache_follows_the_rule_inside_a_system(hits, read):
 
 
 def test_stated_hits_do_not_rise(read):
-    assert read(SYSTEM).with_values({"items.nodes": 8}).system.parts["items"].hits == pytest.approx(0.87)
+    assert read(SYSTEM).replace(**{"items.nodes": 8}).system.parts["items"].hits == pytest.approx(0.87)
 
 
 @pytest.mark.slow
@@ -344,12 +344,12 @@ def test_a_trace_is_replayed_with_the_remaining_memory(read, tmp_path):
     (tmp_path / "loop.txt").write_text("\n".join(f"key{number % 80}" for number in range(8000)), "utf-8")
     plan = read(SYSTEM.replace('"87%"', '{ trace = "loop.txt", objects = 100 }'))
     assert plan.system.parts["items"].hits == pytest.approx(0.99)
-    assert plan.with_values({"items.nodes": 2}).system.parts["items"].hits == 0
+    assert plan.replace(**{"items.nodes": 2}).system.parts["items"].hits == 0
 
 
 def test_the_band_decides_a_system_only_at_another_size(read):
     plan = read(OBSERVED_SYSTEM)
-    assert ["hit_ratio" in guesses(plan.with_values({"items.nodes": nodes})) for nodes in (3, 4, 8)] == [1, 0, 0]
+    assert ["hit_ratio" in guesses(plan.replace(**{"items.nodes": nodes})) for nodes in (3, 4, 8)] == [1, 0, 0]
 
 
 @pytest.mark.parametrize(
@@ -413,19 +413,19 @@ def test_the_cache_size_and_a_system_name_the_cap_too(read):
     [(13, [104]), (52, [104]), (100, [100, 104]), (200, [100, 104, 200]), (300, [104, 300])],
 )
 def test_the_tried_sizes_end_at_four_times_the_observed_cache_or_at_the_planned_one(read, planned_gb, largest_gb):
-    sizing = read(CLUSTER).with_values({"cache.bytes": planned_gb * 1e9}).cache_size()._analysis
+    sizing = read(CLUSTER).replace(**{"cache.bytes": planned_gb * 1e9}).cache_size()._analysis
     tried_gb = [objects * sizing.object_memory / 1e9 for objects in sizing.tried_sizes]
     assert tried_gb[-len(largest_gb) :] == pytest.approx(largest_gb)
 
 
 def test_the_tried_sizes_grow_with_the_data(read):
-    sizing = read(CLUSTER).with_values({"workload.growth": "50%", "explore.horizon": "1 year"}).cache_size()._analysis
+    sizing = read(CLUSTER).replace(**{"workload.growth": "50%", "explore.horizon": "1 year"}).cache_size()._analysis
     assert sizing.tried_sizes[-1] * sizing.object_memory == pytest.approx(1.5 * 4 * 26e9, rel=0.01)
 
 
 @pytest.mark.weekly
 def test_the_costs_are_drawn_for_a_plan_that_removes_its_observed_cache(read):
-    answer = read(CLUSTER).with_values({"cache": None}).cache_size()
+    answer = read(CLUSTER).replace(**{"cache": None}).cache_size()
     assert answer.plot().lines[0].get_xdata()[-1] == pytest.approx(answer.to_frame()["cache_gib"].max())
 
 

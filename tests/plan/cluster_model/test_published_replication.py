@@ -25,7 +25,7 @@ def levels_of(row):
 def predicted(plan, row, cpu):
     """Return the measure of a design, at the rate that gives it the observed CPU."""
     levels = {f"consistency.{side}": level for side, level in levels_of(row).items()}
-    changed = plan.with_values({"cluster.nodes": row.nodes, "placement.replicas": row.replicas} | levels)
+    changed = plan.replace(**({"cluster.nodes": row.nodes, "placement.replicas": row.replicas} | levels))
     model = Model(changed.design, changed.workload)
     rate = OBSERVED_RATE * cpu / model.under(OBSERVED_RATE).utilisation.median
     if row.measure == "rate":

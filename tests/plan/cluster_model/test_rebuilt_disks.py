@@ -36,7 +36,7 @@ def test_the_other_node_of_the_zone_needs_room_for_a_lost_node(system):
     question = plan(system).moving_data()
     assert not evaluation.holds
     assert judged(evaluation) == pytest.approx(2 * evaluation.model.fullest_disk)
-    assert question.disk_after == pytest.approx(judged(evaluation))
+    assert question._analysis.disk_after == pytest.approx(judged(evaluation))
     assert question.change == {"cluster.nodes": 9}
     assert says(evaluation._finding, snapshot("rebuilds a lost node"))
     larger = plan(system, nodes=9).evaluate()
@@ -56,8 +56,8 @@ def test_without_tolerate_it_is_a_warning():
 @pytest.mark.parametrize("system", ["cassandra", "kafka"])
 def test_no_nodes_are_asked_for_if_the_operator_replaces_the_node(system):
     question = plan(system).moving_data()
-    assert question.evaluation.holds
-    assert question.disk_after > 1
+    assert question._analysis.evaluation.holds
+    assert question._analysis.disk_after > 1
     assert starts_with(question.decision, snapshot("Replace a failed node"))
     assert not question.change
 
@@ -71,7 +71,7 @@ def test_without_a_spare_node_nothing_is_rebuilt():
 @pytest.mark.parametrize(("nodes", "zones"), [(6, 3), (5, 1), (8, 4)])
 def test_the_growth_agrees_with_keys_that_are_placed_again(nodes, zones):
     question = plan(nodes=nodes, zones=zones).moving_data()
-    assert question.disk_after == pytest.approx(question.disks.fullest_after, rel=0.03)
+    assert question._analysis.disk_after == pytest.approx(question._analysis.disks.fullest_after, rel=0.03)
 
 
 def test_a_shard_of_an_index_moves_as_a_whole():
@@ -141,21 +141,23 @@ def test_the_failure_of_an_event_is_not_added_to_that_of_the_peak():
 
 def test_a_tolerated_region_covers_the_rebuild_of_a_zone():
     keys = {"cluster.regions": ["us-east-1", "us-east-2", "us-west-2"]}
-    assert judged(layout("cockroachdb", 18, 3, 3, "region").with_values(keys).evaluate()) == pytest.approx(1 / 4)
+    assert judged(layout("cockroachdb", 18, 3, 3, "region").replace(**keys).evaluate()) == pytest.approx(1 / 4)
 
 
 @pytest.mark.parametrize(("nodes", "zones", "after"), [(8, 4, 1), (9, 3, 5 / 8)])
 def test_the_chart_of_five_replicas_has_the_figure_of_the_verdict(nodes, zones, after):
     question = layout("cockroachdb", nodes, zones, 5, "node").moving_data()
-    assert (question.disk_after, question.disks.fullest_after) == pytest.approx((after, after), rel=0.01)
-    assert question.disks.may_fill == pytest.approx(5 / nodes / after)
+    assert (question._analysis.disk_after, question._analysis.disks.fullest_after) == pytest.approx(
+        (after, after), rel=0.01
+    )
+    assert question._analysis.disks.may_fill == pytest.approx(5 / nodes / after)
 
 
 @pytest.mark.parametrize("partitions", [None, 5, 24])
 @pytest.mark.parametrize(("nodes", "zones", "copies"), [(7, 3, 2), (13, 3, 2), (11, 3, 3), (10, 4, 3), (14, 4, 3)])
 def test_an_index_keeps_its_copies_apart_in_unequal_zones(nodes, zones, copies, partitions):
     index = layout("elasticsearch", nodes, zones, copies, "zone", data="1 GB")
-    tables = index.with_values({"placement.partitions": partitions}).design.tables
+    tables = index.replace(**{"placement.partitions": partitions}).design.tables
     assert all(len(set(row)) == copies for row in tables.nodes.zone[tables.shards.members])
     assert tables.held.max() < max(copies / nodes, (copies == zones) / (nodes // zones)) + 1 / len(tables.shards)
 

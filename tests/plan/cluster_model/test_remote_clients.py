@@ -25,9 +25,9 @@ def inventory(regions: list[str] = REGIONS, region_down: float = 0.0005, **table
 @pytest.mark.slow
 def test_only_a_region_with_clients_can_miss_the_target():
     assert inventory().evaluate().holds
-    assert not inventory().with_values(COCKROACHDB).evaluate().holds
+    assert not inventory().replace(**COCKROACHDB).evaluate().holds
     shares = dict(zip(REGIONS, (0.5, 0.5, 0.0), strict=True))
-    assert inventory().with_values(COCKROACHDB | {"workload.regions": shares}).evaluate().holds
+    assert inventory().replace(**(COCKROACHDB | {"workload.regions": shares})).evaluate().holds
 
 
 @pytest.mark.slow

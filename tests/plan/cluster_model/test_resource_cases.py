@@ -110,7 +110,7 @@ def test_on_other_machines_data_stay_in_memory_and_redis_on_one_core(system, rat
     given = plan(system, rate, 0.9, objects, "1 kB", 12, "r6id.2xlarge", {"explore": {"machine": patterns}})
     best = optimize(given, objective=objective).design
     assert best.nodes * machine_types()[best.machine].memory >= objects * 1000 * best.replicas
-    assert given.with_values({"cluster.machine": best.machine, "cluster.nodes": best.nodes}).evaluate().holds
+    assert given.replace(**{"cluster.machine": best.machine, "cluster.nodes": best.nodes}).evaluate().holds
 
 
 @pytest.mark.slow
@@ -134,7 +134,7 @@ def test_above_the_advised_disk_usage_the_verdict_warns_and_never_shrinks_the_cl
         == explore(given, cache=[0]).table.query("broken == ''")["nodes"].min()
         == enough
     )
-    stated = given.with_values({"targets.disk": 0.8}).evaluate()
+    stated = given.replace(**{"targets.disk": 0.8}).evaluate()
     assert (stated._decision.advised_design.nodes, "advised" in stated.verdict) == (24, False)
 
 
@@ -150,7 +150,7 @@ def test_a_primary_that_more_nodes_do_not_help_gets_a_larger_machine():
     given = plan("postgresql", 40_000, 0.2, 10**6, "200 B", 3, "m6i.large")
     change = advised_change(given.evaluate())
     assert set(change) == {"cluster.machine"}
-    assert given.with_values(change).evaluate().holds
+    assert given.replace(**change).evaluate().holds
 
 
 @pytest.mark.weekly

@@ -110,7 +110,7 @@ def test_a_stated_capacity_applies_to_the_cpu(speed):
 def test_the_default_cpu_cost_is_listed_as_the_plan_would_state_it():
     planned = plan("scylladb", 50_000, 0.5, "1 kB", machine="r7a.xlarge")
     (default,) = [assumed.value for assumed in planned.assumed if assumed.key == "cluster.cpu"]
-    assert planned.with_values({"cluster.cpu": default}).design.capacity == pytest.approx(planned.design.capacity)
+    assert planned.replace(**{"cluster.cpu": default}).design.capacity == pytest.approx(planned.design.capacity)
 
 
 def test_without_a_machine_only_the_cpu_is_checked():
@@ -192,9 +192,11 @@ def test_questions_count_the_bottleneck_and_not_the_operations():
     arguments = "cassandra", 5000, 1, "99.9 kB", 100_000, 1.0, {"consistency": {"reads": "ONE", "writes": "ONE"}}
     by_cpu = plan(*arguments, nodes=12, capacity=1000)
     by_network = plan(*arguments, nodes=12, capacity=10_000, network="125 MB/s")
-    assert by_network.hot_keys().keys == pytest.approx(by_cpu.hot_keys().keys)
-    assert by_network.load_balance().part("tokens").busiest == pytest.approx(
-        by_cpu.load_balance().part("tokens").busiest
+    assert by_network.hot_keys()._analysis.key_utilisations == pytest.approx(
+        by_cpu.hot_keys()._analysis.key_utilisations
+    )
+    assert by_network.load_balance()._part("tokens").busiest == pytest.approx(
+        by_cpu.load_balance()._part("tokens").busiest
     )
     steps = by_network.evaluate().explain("utilisation").to_frame()
     assert steps["cause"].tolist()[2] == snapshot("network out used by each read and write")

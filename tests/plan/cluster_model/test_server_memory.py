@@ -64,7 +64,7 @@ def test_a_search_keeps_the_overhead_in_the_cache_that_it_adds():
         cache={"object_overhead": 400},
         explore={"cache": [500_000]},
     )
-    assert plan.with_values(plan.optimize().change).design.cache_overhead == 400
+    assert plan.replace(**plan.optimize().change).design.cache_overhead == 400
 
 
 def test_the_short_name_of_the_overhead_means_that_of_the_store():
@@ -130,7 +130,7 @@ def test_a_cache_with_unmeasured_hits_does_not_displace_nodes():
 def test_the_caveat_of_a_larger_cache_quotes_that_cache():
     plan = busy_cluster(hits="80%", cache={"bytes": "10 GB"})
     evaluation = plan.evaluate()
-    promised = plan.with_values(evaluation.recommended.change).evaluate().model.under(100_000).hit_ratio
+    promised = plan.replace(**evaluation.recommended.change).evaluate().model.under(100_000).hit_ratio
     (lowest,) = re.findall(r"lowest likely hit ratio \(([\d.]+)%", " ".join(str(evaluation).split()))
     assert 80 <= float(lowest) < 100 * promised
 

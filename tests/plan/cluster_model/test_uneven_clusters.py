@@ -59,7 +59,7 @@ def test_an_uneven_cluster_grows_in_its_smallest_zone():
     change = advised_change(plan.evaluate())
     assert change["cluster.zones"]["c"] > 6
     assert f": {change['cluster.zones']['c']} in c (now 6)" in plan.evaluate()._advice_sentences
-    assert plan.with_values(change).evaluate().holds
+    assert plan.replace(**change).evaluate().holds
 
 
 def shares_of_two_replicas(nodes):

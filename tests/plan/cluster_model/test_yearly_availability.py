@@ -59,9 +59,9 @@ def test_the_default_is_named_only_if_it_decides():
 def test_the_failover_question_counts_the_failovers_of_the_plan():
     plan = postgresql(risks={"failovers_per_year": 6})
     [budget] = budgets(plan)
-    assert plan.failover().numbers["share_of_target"] == pytest.approx(6 * 26 / YEAR / budget.share)
-    assert plan.failover().numbers["unavailability"] == pytest.approx(1 - plan.evaluate().availability)
-    assert plan.failover(restarts=24).numbers["unavailability"] == pytest.approx(
+    assert plan.failover()._numbers["share_of_target"] == pytest.approx(6 * 26 / YEAR / budget.share)
+    assert plan.failover()._numbers["unavailability"] == pytest.approx(1 - plan.evaluate().availability)
+    assert plan.failover(restarts=24)._numbers["unavailability"] == pytest.approx(
         1 - postgresql().evaluate().availability
     )
 
@@ -72,7 +72,7 @@ def test_the_failover_question_counts_the_failovers_of_the_plan():
 def test_only_requests_that_need_the_leader_wait_for_a_failover(reads_from, read_fraction, failovers):
     plan = postgresql(read_fraction=read_fraction, placement={"reads_from": reads_from})
     assert 1 - plan.evaluate().availability == pytest.approx(failovers * 26 / YEAR + REPLICA**3, rel=1e-4)
-    assert plan.failover().used == pytest.approx(failovers * 26 / YEAR / 1e-5)
+    assert plan.failover()._analysis.share_of_error_budget == pytest.approx(failovers * 26 / YEAR / 1e-5)
 
 
 @pytest.mark.parametrize("nodes", [18, 24, 48])
@@ -118,7 +118,7 @@ def test_the_default_downtime_is_named_if_three_nines_per_node_would_pass():
         targets={"availability": "99.999%"},
     )
     assert decisive(plan.evaluate()) == ["downtime"]
-    assert plan.with_values({"risks.down": {"node": "99.9%", "zone": "99.99%"}}).evaluate().holds
+    assert plan.replace(**{"risks.down": {"node": "99.9%", "zone": "99.99%"}}).evaluate().holds
 
 
 def test_an_overloaded_cluster_has_one_availability_in_every_command():
@@ -134,10 +134,12 @@ def test_an_overloaded_cluster_has_one_availability_in_every_command():
     assert unavailability == pytest.approx(3 * REPLICA**2 - 2 * REPLICA**3 + 24 * plan.design.takeover / YEAR, rel=1e-4)
     question = plan.replicas_and_zones()
     assert question.layouts[0].down == pytest.approx(unavailability)
-    assert "failovers" in set(question.causes["cause"])
-    assert plan.failover().numbers["unavailability"] == pytest.approx(unavailability)
+    assert "failovers" in set(question._analysis.causes["cause"])
+    assert plan.failover()._numbers["unavailability"] == pytest.approx(unavailability)
     options = plan.compare(capacity=[4_000, 40_000]).options
-    assert [1 - option.figures.availability for option in options] == pytest.approx([unavailability] * len(options))
+    assert [1 - option._record.figures.availability for option in options] == pytest.approx(
+        [unavailability] * len(options)
+    )
 
 
 def test_a_managed_product_is_shown_beside_its_sla_and_gains_nothing_beyond_it():

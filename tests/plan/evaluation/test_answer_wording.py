@@ -64,8 +64,8 @@ PRIMARY = Plan.of(
 def test_the_cost_of_a_step_names_its_load():
     forecast = PRIMARY.forecast()
     assert "cost/year at that time" in str(forecast)
-    assert "cost/year at that time" in forecast.part("steps")._repr_html_()
-    assert "cost/year" in forecast.part("steps").to_frame()
+    assert "cost/year at that time" in forecast._part("steps")._repr_html_()
+    assert "cost/year" in forecast._part("steps").to_frame()
 
 
 def test_the_steps_have_no_empty_row_for_today():
@@ -115,7 +115,7 @@ def mysql(cpu):
 
 @pytest.mark.parametrize(("cpu", "is_oversized"), [("11%", True), ("45%", False)])
 def test_an_oversized_cluster_is_not_told_to_reserve_its_size(cpu, is_oversized):
-    text = " ".join(mysql(cpu).forecast().details().split())
+    text = " ".join(mysql(cpu).forecast()._details().split())
     assert ("look for a smaller size" in text, "Reserve 3 nodes" in text) == (is_oversized, not is_oversized)
     assert ("requests/s and 1.6 times today's data" in text) == is_oversized, "only then is the limit the disk's"
 
@@ -166,7 +166,7 @@ def test_an_index_gets_the_next_size_although_a_few_more_nodes_would_be_worse():
     # A lost zone doubles the busiest node, so the next size would last less than a year.
     assert plan.replace(machine="r7g.4xlarge.search").evaluate().months < 12
     assert plan.evaluate().recommended.change == {"placement.replicas": 3, "cluster.nodes": 18}
-    plan = plan.with_values({"targets.tolerate": "node"})
+    plan = plan.replace(**{"targets.tolerate": "node"})
     assert plan.evaluate().recommended.change == {"cluster.machine": "r7g.4xlarge.search"}
     assert "another machine family" not in plan.replace(machine="r6g.4xlarge.search").evaluate()._finding
 
@@ -183,7 +183,7 @@ def test_the_mean_load_counts_in_full_against_cpu_credits():
     baseline = 0.2
     uses = [state.utilisation.median for state in evaluation._decision.states.values()]
     assert uses == pytest.approx([0.55 / 1.6 / baseline] * 2)
-    without_failure = plan.with_values({"targets.tolerate": None}).evaluate()
+    without_failure = plan.replace(**{"targets.tolerate": None}).evaluate()
     assert says(without_failure._finding, snapshot("limit at {} requests/s, below the required {}"), 102, 250)
     assert says(str(evaluation), snapshot("✗ the cluster has a single zone"))
     assert "172% of credits" in str(evaluation)
@@ -198,7 +198,7 @@ def test_own_hardware_has_no_certain_saving_and_no_free_disks():
     )
     assert list(plan.evaluate().recommended.tradeoffs) == ["the larger disks are not in the cost"]
     assert says(
-        " ".join(plan.forecast().details().split()),
+        " ".join(plan.forecast()._details().split()),
         snapshot("If you can rent nodes on demand at {} times the price, reserve"),
         "2.1",
     )

@@ -142,7 +142,7 @@ def test_no_doubt_is_cut_to_fit_a_screen(path, monkeypatch):
 def test_the_record_needs_no_search_or_simulation(path, monkeypatch):
     plan = read_plan(path)
     if isinstance(plan, Plan):
-        plan = plan.with_values({"workload.peak": {"p5": 1.5, "p50": 2, "p95": 3}, "targets.confidence": 0.9})
+        plan = plan.replace(**{"workload.peak": {"p5": 1.5, "p50": 2, "p95": 3}, "targets.confidence": 0.9})
     for name in ("search", "search_with", "estimates", "outlook", "limit"):
         monkeypatch.delattr(Decision, name)
     monkeypatch.delattr("scalemodel.plan.evaluation.scenarios.odds.simulate_scenarios")
@@ -151,10 +151,10 @@ def test_the_record_needs_no_search_or_simulation(path, monkeypatch):
 
 
 def test_a_corrected_plan_has_only_its_last_line_in_a_question(tmp_path):
-    plan = read_plan(plan_file(tmp_path, CLUSTER)).with_values({"workload.rate": 20_000, "observed.cpu": 0.62})
+    plan = read_plan(plan_file(tmp_path, CLUSTER)).replace(**{"workload.rate": 20_000, "observed.cpu": 0.62})
     answer = plan.headroom()
     assert caveats_of(plan).on_input == []
-    assert answer.file_notes == ()
+    assert answer._file_notes == ()
     assert all(text.startswith(("Not checked:", "Assumed:")) for text in answer.caveats)
 
 

@@ -196,18 +196,18 @@ def test_a_growing_plan_gets_the_nodes_for_one_year():
     plan = even(workload__rate=60_000, workload__peak=1.0, workload__growth="60 %", targets={"utilisation": "70 %"})
     answer = plan.evaluate()
     assert answer.holds
-    grown = plan.with_values({"workload.rate": 96_000, "workload.growth": 0})
+    grown = plan.replace(**{"workload.rate": 96_000, "workload.growth": 0})
     nodes = advised_change(answer)["cluster.nodes"]
     assert "year" in answer._advice_sentences
-    assert grown.with_values({"cluster.nodes": nodes}).evaluate().holds
-    assert not grown.with_values({"cluster.nodes": nodes - 3}).evaluate().holds
+    assert grown.replace(**{"cluster.nodes": nodes}).evaluate().holds
+    assert not grown.replace(**{"cluster.nodes": nodes - 3}).evaluate().holds
 
 
 def test_a_one_off_event_does_not_grow_after_its_date():
     """The load of a year from now is that of the event, which changes nothing."""
     plan = even(workload__rate=20_000, workload__peak=1.0, workload__growth=0.5, targets={"utilisation": "70 %"})
     said = plan.evaluate()
-    told = plan.with_values({"events": {"Next year": {"times": 1.0, "in": "1 years"}}}).evaluate()
+    told = plan.replace(**{"events": {"Next year": {"times": 1.0, "in": "1 years"}}}).evaluate()
     assert told._advice_sentences == said._advice_sentences
     assert told._decision.outlook.runs_out() == said._decision.outlook.runs_out() > 12
 
@@ -216,8 +216,8 @@ def test_a_cache_holds_a_smaller_share_of_the_data_after_growth():
     """In two years there are 4 times as many requests and objects, which a plan of that day has from the start."""
     work = {"workload__rate": 10_000, "workload__peak": 1.0, "workload__objects": 10**7, "workload__growth": 1.0}
     plan = even(**work, cache={"objects": 10**6})
-    then = plan.with_values({"workload.rate": 40_000, "workload.objects": 4 * 10**7, "workload.growth": 0.0})
-    dated = plan.with_values({"events": {"in two years": {"in": "2 years"}}}).evaluate()
+    then = plan.replace(**{"workload.rate": 40_000, "workload.objects": 4 * 10**7, "workload.growth": 0.0})
+    dated = plan.replace(**{"events": {"in two years": {"in": "2 years"}}}).evaluate()
     found = {each.name: state.utilisation.median for each, state in dated._decision.states.items()}
     assert found["in two years"] == pytest.approx(model(then).under(40_000).utilisation.median, rel=1e-6)
     assert found["in two years"] > 4 * found["today"]
@@ -227,10 +227,10 @@ def test_the_advice_holds_when_it_is_followed():
     plan = orders(workload__rate=40_000, targets={"utilisation": "70 %", "tolerate": "zone"})
     answer = plan.evaluate()
     assert not answer.holds
-    assert plan.with_values(advised_change(answer)).evaluate().holds
+    assert plan.replace(**advised_change(answer)).evaluate().holds
     (cached,) = answer._decision.search.alternatives
     assert cached.change == {"cache.objects": 10, "cache.policy": "lfu"}  # a fix removes no nodes
-    assert plan.with_values(cached.change).evaluate().holds
+    assert plan.replace(**cached.change).evaluate().holds
 
 
 @pytest.mark.slow
@@ -238,10 +238,10 @@ def test_fast_fresh_reads_in_every_region_need_each_quorum_writes():
     regions = {"regions": ["a", "b"], "round_trips": [{"between": ["a", "b"], "seconds": 0.1}]}
     cluster = {"cluster": {"nodes": 12, "zones": 3, "capacity": 15_000} | regions, "placement.replicas": 6}
     targets = {"read_p99": "50 ms", "stale_reads": "0.1 %", "stale_after": "10 ms"}
-    plan = even(workload__rate=1000, targets=targets).with_values(cluster)
+    plan = even(workload__rate=1000, targets=targets).replace(**cluster)
     change = advised_change(plan.evaluate())
     assert change == {"consistency": {"reads": "LOCAL_QUORUM", "writes": "EACH_QUORUM"}}
-    assert plan.with_values(change).evaluate().holds
+    assert plan.replace(**change).evaluate().holds
 
 
 def test_a_lost_quorum_is_reported_before_the_latency_that_it_causes():
@@ -362,7 +362,7 @@ def test_a_cache_that_holds_everything_takes_any_load():
 
 def test_a_cache_is_of_no_use_without_reads():
     writes = orders(workload__read_fraction=0.0, workload__rate=1000)
-    cached = writes.with_values({"cache.objects": 10**6})
+    cached = writes.replace(**{"cache.objects": 10**6})
     assert model(cached).under(1000).utilisation == model(writes).under(1000).utilisation
 
 
@@ -381,7 +381,7 @@ def test_a_write_around_cache_serves_stale_reads():
     state = model(plan).under(1000)
     assert state.stale_reads(0.25) == pytest.approx(0.75 * 90 / 91)
     assert state.stale_reads(1.0) == 0
-    through = plan.with_values({"cache.writes": "write-through", "consistency": {"reads": "ONE", "writes": "ONE"}})
+    through = plan.replace(**{"cache.writes": "write-through", "consistency": {"reads": "ONE", "writes": "ONE"}})
     assert model(through).under(1000).stale_reads(0.001) == 0  # what was written is there
 
 

@@ -213,7 +213,7 @@ def test_a_size_that_sets_the_load_is_a_named_guess(tables):
     ],
 )
 def test_the_first_reason_names_the_guess(starters, system, question, key):
-    answer = starters[system].ask(question)
+    answer = starters[system]._ask(question)
     assert key in answer.reasons[0]
     assert one_line(answer).count(f"({key})") == 1
     assert answer.to_dict()["estimates"][0]["decides"] == "answer"
@@ -231,7 +231,7 @@ def test_an_end_is_tried_with_a_new_calibration(starters):
     (skew,) = (
         variation.adverse for variation in plan.evaluate()._decision.variations if variation.name == "popularity"
     )
-    assert plan.with_values(skew.keys).evaluate().headroom == pytest.approx(plan.evaluate().headroom, rel=0.02)
+    assert plan.replace(**skew.keys).evaluate().headroom == pytest.approx(plan.evaluate().headroom, rel=0.02)
     assert plan.replace(alpha=0.99).evaluate().headroom < 0.8 * plan.evaluate().headroom
 
 
@@ -247,7 +247,7 @@ def test_a_verdict_has_one_line_of_notes_and_a_forecast_has_it_too(starters):
 @pytest.mark.weekly
 def test_a_healthy_report_asks_about_what_the_plan_does_not_state(starters):
     plan = starters["postgresql"]
-    parts = page_parts(plan, plan.ask)
+    parts = page_parts(plan, plan._ask)
     assert [action.section for action in parts["actions"]] == ["headroom", "load-tests"]
     backups, retries = parts["open_questions"].values()
     assert list(parts["open_questions"]) == ["Are there backups?", "What are the clients' retries?"]

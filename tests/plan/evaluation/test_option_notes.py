@@ -21,7 +21,7 @@ def test_a_migration_is_named_only_if_it_costs_under_half():
         cluster={"nodes": 9, "zones": 3, "machine": "m6i.2xlarge", "disk": "7 TB", "disk_bandwidth": "250 MB/s"},
         targets=TARGETS,
     )
-    for changed_plan, is_named in ((plan, False), (plan.with_values({"cluster.traffic_prices.zone": 0}), True)):
+    for changed_plan, is_named in ((plan, False), (plan.replace(**{"cluster.traffic_prices.zone": 0}), True)):
         resize, *others = changed_plan.evaluate().options
         migration = next(option for option in others if option.disruption == "migrate")
         assert resize.disruption == "resize"

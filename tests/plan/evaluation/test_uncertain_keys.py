@@ -97,12 +97,12 @@ CASES = [
 def uncertain_plan(changes, **quantiles):
     values = {key: dict(zip(("p5", "p50", "p95"), numbers, strict=True)) for key, numbers in quantiles.items()}
     tables = CASSANDRA | {"system": "dynamodb", "cluster": {}} if changes.get("system") == "dynamodb" else CASSANDRA
-    return Plan.of(**tables).with_values(changes | values)
+    return Plan.of(**tables).replace(**(changes | values))
 
 
 def holds_with(plan, values):
     numbers = {key: int(value) if value.is_integer() else value for key, value in values.items()}
-    return holds(plan.with_values(numbers)._model)
+    return holds(plan.replace(**numbers)._model)
 
 
 @pytest.mark.slow(after=1)
@@ -111,7 +111,7 @@ def holds_with(plan, values):
 def test_the_odds_agree_with_the_verdicts_at_the_quantiles(key, quantiles, changes):
     plan = uncertain_plan(changes, **{key: quantiles})
     result = simulate_scenarios(plan, WORLDS)
-    drawn_values = result.scenarios[plan.full_key(key)]
+    drawn_values = result.scenarios[plan._full_key(key)]
     order = np.argsort(drawn_values, kind="stable")
     values = drawn_values[order].tolist()
     first_verdict = holds_with(plan, {key: values[0]})
@@ -143,10 +143,10 @@ def test_the_odds_of_several_inputs_agree_with_the_verdict_in_each_scenario(chan
 def test_large_objects_keep_the_robust_optimum_from_halving_a_cluster():
     plan = uncertain_plan({"explore.replicas": [3]}, **{"workload.object_bytes": (2_000, 20_000, 150_000)})
     assert simulate_scenarios(plan).kept == pytest.approx(0.825, abs=0.02)
-    assert simulate_scenarios(plan.with_values({"cluster.nodes": 3})).kept == pytest.approx(0.65, abs=0.02)
+    assert simulate_scenarios(plan.replace(**{"cluster.nodes": 3})).kept == pytest.approx(0.65, abs=0.02)
     result = optimize_robust(plan)
     assert result.design.nodes > 6
-    assert simulate_scenarios(plan.with_values(result.change)).kept == pytest.approx(result.probability, abs=0.01)
+    assert simulate_scenarios(plan.replace(**result.change)).kept == pytest.approx(result.probability, abs=0.01)
 
 
 def test_a_budget_that_the_traffic_often_exceeds_is_not_met_robustly():
@@ -162,7 +162,7 @@ def test_a_budget_that_the_traffic_often_exceeds_is_not_met_robustly():
 def test_the_recovery_target_is_judged_at_the_load_of_the_horizon():
     changes = BUSY | {"clients.attempts": 1, "targets.recovery": "10 s", "targets.utilisation": None}
     plan = uncertain_plan(changes | {"explore.replicas": [3]}, **{"workload.rate": (19_999, 20_000, 20_001)})
-    grown = optimize_robust(plan.with_values({"workload.growth": "100%"}), worlds=8)
+    grown = optimize_robust(plan.replace(**{"workload.growth": "100%"}), worlds=8)
     doubled = uncertain_plan(changes, **{"workload.rate": (39_999, 40_000, 40_001)})
     assert grown.design.nodes == simulate_scenarios(doubled, 8).table["needed"].max()  # 95% of 8 scenarios are all
     assert grown.design.nodes > optimize_robust(plan, worlds=8).design.nodes

@@ -38,7 +38,7 @@ def one_by_one(given, worlds):
         values = {key: float(drawn[i]) for key, drawn in scenarios.drawn.items()}
         if "workload.objects" in values:
             values["workload.objects"] = round(values["workload.objects"])
-        world = given.with_values(values)
+        world = given.replace(**values)
         needed = fewest_nodes(world.design, world.workload, world.targets)
         broken = first_broken(world.design, world.workload, world.targets.least) is not None
         yield math.inf if needed is None else needed, broken
@@ -130,7 +130,7 @@ def test_the_robust_optimum_matches_an_exhaustive_search():
     worlds, costs = 40, {}
     for design in given.space:
         rates = Scenarios.of(given, worlds).drawn["workload.rate"]
-        worlds_alone = [given.with_values({"workload.rate": float(rate)}).workload for rate in rates]
+        worlds_alone = [given.replace(**{"workload.rate": float(rate)}).workload for rate in rates]
         needed = np.array([fewest_nodes(design, workload, given.targets) for workload in worlds_alone])
         costs[design.machine, design.replicas] = design.price * np.sort(needed)[35]
     found = optimize_robust(given, confidence=0.9, worlds=worlds)
@@ -148,9 +148,9 @@ def test_a_nearly_certain_plan_has_the_ordinary_optimum():
     given = plan(
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge"}, explore={"machine": MACHINES, "replicas": [3, 5]}
     )
-    sure = given.with_values({"workload.rate": 50_000})
+    sure = given.replace(**{"workload.rate": 50_000})
     best = optimize(sure.space, sure.workload, sure.targets)
-    near = optimize_robust(given.with_values({"workload.rate": uncertain(49_999, 50_000, 50_001)}), worlds=16)
+    near = optimize_robust(given.replace(**{"workload.rate": uncertain(49_999, 50_000, 50_001)}), worlds=16)
     assert (near.design.machine, near.design.nodes) == (best.design.machine, best.design.nodes)
     assert near.cost == pytest.approx(best.best.model.cost)
 
@@ -164,8 +164,8 @@ def test_more_confidence_costs_more_with_machines_from_a_price_list(tmp_path):
     )
     own = {"nodes": 6, "zones": 3, "machine": "small", "machines": str(prices), "operations_per_vcpu": 2865}
     given = plan(cluster=own, workload__object_bytes=100, workload__alpha=0.0)
-    assert given.savings.machine == ("small", "large", "diskless")
-    given = given.with_values({"explore.machine": ["*"]})  # and no caches
+    assert given._savings.machine == ("small", "large", "diskless")
+    given = given.replace(**{"explore.machine": ["*"]})  # and no caches
     costs = [optimize_robust(given, confidence).cost for confidence in (0.5, 0.9, 0.99)]
     assert costs == sorted(costs)
     chosen = optimize_robust(given).design
@@ -174,14 +174,14 @@ def test_more_confidence_costs_more_with_machines_from_a_price_list(tmp_path):
     costs = Model(chosen, given.workload).costs
     assert (costs["nodes"], costs["volumes"]) == pytest.approx((chosen.nodes * 3000, volumes))
     for size in (5_000, 50_000):  # the same load: volumes are dearer than disks from some size on
-        large = given.with_values({"workload.object_bytes": size})
+        large = given.replace(**{"workload.object_bytes": size})
         heavy, traffic = optimize_robust(large), Model(chosen, large.workload).costs["traffic"]
         nodes, volumes = chosen.nodes, 400_000_000 * size * 3 * 0.96e-9
         costs = {"large": nodes * 3600, "diskless": nodes * 3000 + volumes}
         assert heavy.design.machine == min(costs, key=costs.__getitem__)
         assert heavy.cost == pytest.approx(min(costs.values()) + traffic, rel=0.01)
     with pytest.raises(ValueError, match="unknown machine 'huge'; choose from small, large, diskless"):
-        given.with_values({"explore.machine": ["huge"]})
+        given.replace(**{"explore.machine": ["huge"]})
     with pytest.raises(ValueError, match="needs the current machine"):
         plan(explore={"machine": ["i4i.*"]})
 
@@ -197,7 +197,7 @@ def test_the_closest_design_is_reported_if_none_reaches_the_confidence():
     dear = optimize_robust(plan(targets=TARGETS | {"cost": 10}), worlds=64)
     assert says(dear.title, snapshot("within {}/year. Cheapest that meets the other targets: "), "$10")
     smallest = optimize_robust(plan(), objective="nodes", worlds=64)
-    assert smallest.cost == pytest.approx(plan().with_values(smallest.change).evaluate().cost)
+    assert smallest.cost == pytest.approx(plan().replace(**smallest.change).evaluate().cost)
 
 
 def test_the_command_optimises_robustly_if_inputs_are_uncertain(tmp_path):

@@ -147,7 +147,7 @@ def test_a_retention_limits_the_load_of_a_system():
         STORE | {"retention": "5 days"}, workload={"growth": 1.0, "as_of": "2027-01-01"}, targets={"disk": 0.8}
     )
     assert plan.evaluate()._decision.limit.factor == pytest.approx(0.8 / 0.432)
-    assert plan.ask("forecast").numbers["runs_out"] == "2027-11"
+    assert plan._ask("forecast")._numbers["runs_out"] == "2027-11"
 
 
 def test_a_store_with_an_ingest_can_be_observed():

@@ -53,4 +53,4 @@ def test_changed_plans_do_not_read_the_keys_again(plan_with, monkeypatch):
     plan = plan_with("first", LOG)
     hash(plan)
     monkeypatch.delattr(equality, "_column_parts")
-    assert plan.with_values({"cluster.nodes": 4}) == plan.with_values({"cluster.nodes": 4}) != plan
+    assert plan.replace(**{"cluster.nodes": 4}) == plan.replace(**{"cluster.nodes": 4}) != plan

@@ -83,7 +83,7 @@ def test_a_users_change_reads_an_overwritten_file_and_the_old_plan_keeps_its_fig
     write_history("traffic.csv", 3)
     if has_left:
         leave(folder)
-    for changed in (plan.replace(nodes=6), plan.with_values({"nodes": 6}), read_plan(folder / "history.toml")):
+    for changed in (plan.replace(nodes=6), plan.replace(**{"nodes": 6}), read_plan(folder / "history.toml")):
         assert mean_rate(changed) == pytest.approx(3 * rate)
     assert not plan.replace(nodes=6).evaluate().holds
     assert not plan.compare(nodes=[6]).options[0].holds

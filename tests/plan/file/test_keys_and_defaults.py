@@ -85,7 +85,7 @@ def test_the_example_plans_are_read_correctly():
 def test_changing_values_leaves_the_original_plan_unchanged():
     plan = orders()
     assert plan.value("workload.rate") == 150_000
-    other = plan.with_values({"workload.rate": 1000, "cache.objects": 500})
+    other = plan.replace(**{"workload.rate": 1000, "cache.objects": 500})
     assert (other.workload.load.mean(), other.design.cache.size) == (1000, 500)
     assert plan.workload.load.mean() == 150_000
 
@@ -93,7 +93,7 @@ def test_changing_values_leaves_the_original_plan_unchanged():
 @pytest.mark.weekly
 def test_the_page_needs_no_other_file():
     plan = orders(workload__rate=2_000, workload__alpha=0, cluster__nodes=3, targets={"read_p99": "20 ms"})
-    text = page(plan, plan.ask)
+    text = page(plan, plan._ask)
     assert "All targets met" in text
     assert 'src="data:image/svg+xml' in text
     assert "http" not in text.split("<details>")[0]
@@ -102,7 +102,7 @@ def test_the_page_needs_no_other_file():
 @pytest.mark.weekly
 def test_the_page_of_an_uncertain_plan_says_how_often_it_holds():
     plan = even(workload__rate={"p5": 20_000, "p50": 30_000, "p95": 90_000}, workload__peak=1.0)
-    text = page(plan, plan.ask)
+    text = page(plan, plan._ask)
     assert "nodes are enough" in text.split("<table")[0]
 
 

@@ -35,10 +35,10 @@ def system(**events):
 @pytest.mark.parametrize("plan_with", [cassandra, system])
 def test_a_lasting_event_raises_the_peak_from_its_date_on(plan_with):
     """The peak is 51k times 1.2 ** years, times 1.4 from April on. The limit is 61.6k."""
-    forecast = plan_with(customer=CUSTOMER | {"lasting": True}).ask("forecast")
+    forecast = plan_with(customer=CUSTOMER | {"lasting": True})._ask("forecast")
     assert forecast.paths[0, [3, 4, 11]] == pytest.approx([54_200, 77_000, 85_700], rel=2e-3)
-    assert forecast.numbers["runs_out"] == "2027-04"
-    assert forecast.numbers["order_by"] == "2027-04-01"
+    assert forecast._numbers["runs_out"] == "2027-04"
+    assert forecast._numbers["order_by"] == "2027-04-01"
 
 
 def test_a_search_sizes_for_a_lasting_event():
@@ -68,7 +68,7 @@ def test_a_lasting_event_needs_a_date():
 @pytest.mark.parametrize("plan_with", [cassandra, system])
 def test_an_event_below_the_daily_peak_is_reported(plan_with):
     plan = plan_with(customer=CUSTOMER)
-    for notes in (plan.notes, plan.ask("forecast").notes):
+    for notes in (plan.notes, plan._ask("forecast").notes):
         assert sum("lasting = true" in note and "2.38" in note for note in notes) == 1
     assert not any("no effect" in note for note in plan_with(sale=2.0, drill={"times": 1.2, "tolerate": "node"}).notes)
 
@@ -96,7 +96,7 @@ def test_the_fix_for_a_single_node_keeps_its_single_copy():
     plan = Plan.of(system="cassandra", workload={"rate": 2500}, cluster={"nodes": 1, "capacity": 1000})
     change = plan.evaluate()._decision.fix.change
     assert change["placement.replicas"] == 1
-    assert plan.with_values(change).evaluate().holds
+    assert plan.replace(**change).evaluate().holds
 
 
 def test_too_few_nodes_for_the_default_replicas_name_the_key():
@@ -120,4 +120,4 @@ def test_too_few_nodes_for_the_default_replicas_name_the_key():
 )
 def test_a_hint_names_a_key_with_the_same_meaning(key, hint):
     with pytest.raises(ValueError, match=hint):
-        cassandra().with_values({key: 1})
+        cassandra().replace(**{key: 1})

@@ -135,4 +135,4 @@ def test_choices_whose_unit_is_known_are_silent(tmp_path, choices):
 def test_a_small_price_of_a_cache_is_doubtful_without_a_new_size():
     assert '"0.16 / h"' in refusal(lambda: Plan.of(**CASSANDRA, cache={"objects": 1000, "price": 0.16}))
     plan = Plan.of(**CASSANDRA, cache={"objects": 1000})
-    assert '"0.32 / h"' in refusal(lambda: plan.with_values({"cache.price": 0.32}))
+    assert '"0.32 / h"' in refusal(lambda: plan.replace(**{"cache.price": 0.32}))

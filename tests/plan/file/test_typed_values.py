@@ -241,7 +241,7 @@ def test_a_float_in_python_is_in_seconds():
     )
     assert (found.targets.read_p99, found.targets.write_p99) == (20, 20)
     assert float(found.design.latency.read.quantile(0.99)) == pytest.approx(9)
-    assert found.with_values({"targets.read_p99": 30.0}).targets.read_p99 == 30
+    assert found.replace(**{"targets.read_p99": 30.0}).targets.read_p99 == 30
 
 
 def test_a_replication_factor_counts_one_region_or_all():

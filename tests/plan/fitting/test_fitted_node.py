@@ -125,7 +125,7 @@ def test_the_next_test_has_the_load_of_a_node_at_the_horizon_with_a_zone_down(st
     assert (answer.planned_capacity, answer.nodes, answer.nodes_with_lowest_capacity) == (2000, 6, 6)
     assert (answer.capacity_low, answer.capacity, answer.capacity_high) == stepped.capacity.estimate
     assert answer.next_test_per_s == pytest.approx(2 * 2400 / 6, rel=0.01)
-    assert answer.test.share == pytest.approx(800 / 1600, rel=0.01)
+    assert answer._analysis.next_test.share == pytest.approx(800 / 1600, rel=0.01)
 
 
 def test_an_unsaturated_node_gets_the_load_that_it_served():

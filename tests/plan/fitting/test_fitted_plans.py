@@ -114,7 +114,7 @@ def test_the_capacity_of_a_real_server_is_found():
 @pytest.mark.parametrize("rate", [40.0, 120.0, 240.0, 320.0])
 def test_the_plan_predicts_the_latency_at_untested_loads(step, rate):
     """It was fitted to clients that wait for their answers, and is asked for requests that come at random."""
-    plan = fit_plan(step).plan.with_values({"workload.rate": rate, "workload.peak": 1.0})
+    plan = fit_plan(step).plan.replace(**{"workload.rate": rate, "workload.peak": 1.0})
     (state, *_) = plan.evaluate()._decision.states.values()
     known = MMc(rate, 100.0, 4).response.quantile(0.95)
     assert float(state.reads.quantile(0.95)) == pytest.approx(float(known), rel=0.2)

@@ -30,8 +30,8 @@ def opened(tmp_path):
 def bounded(**changes):
     cluster = {"nodes": 1, "capacity": 100, "capacity_is_lower_bound": True}
     latency = {"read": {"p50": 0.04, "p99": 0.128}, "contention": 0.4}
-    return Plan.of(workload={"rate": 90}, cluster=cluster, placement={"replicas": 1}, latency=latency).with_values(
-        changes
+    return Plan.of(workload={"rate": 90}, cluster=cluster, placement={"replicas": 1}, latency=latency).replace(
+        **changes
     )
 
 
@@ -42,7 +42,7 @@ def test_the_bound_of_a_quiet_day_is_its_busy_half_hour(quiet_day):
 
 @pytest.mark.parametrize(("p99", "holds"), [("135 ms", True), ("120 ms", False)])
 def test_the_plan_keeps_the_logged_latency_up_to_the_logged_peak(quiet_day, opened, p99, holds):
-    verdict = opened(quiet_day.to_toml()).with_values({"targets.read_p99": p99}).evaluate()
+    verdict = opened(quiet_day.to_toml()).replace(**{"targets.read_p99": p99}).evaluate()
     assert verdict.holds == holds
     assert "scenarios" not in str(verdict)
     assert "thousands" not in str(verdict)
@@ -92,7 +92,7 @@ def test_one_cpu_reading_replaces_the_bound(quiet_day, opened):
     plan = opened(text + "[observed]" + observed.replace("\n# ", "\n").replace("?%", "5%"))
     assert not plan.design.node.has_lower_bound
     assert plan.design.capacity == pytest.approx(4 / 0.05, rel=0.07)
-    assert plan.with_values(TARGET).evaluate().holds
+    assert plan.replace(**TARGET).evaluate().holds
 
 
 @pytest.mark.parametrize(
@@ -110,7 +110,7 @@ def test_a_bound_needs_its_capacity():
 
 
 def test_another_capacity_replaces_a_bound_without_a_contention(quiet_day):
-    assert not quiet_day.plan.with_values({"cluster.capacity": 80}).design.node.has_lower_bound
+    assert not quiet_day.plan.replace(**{"cluster.capacity": 80}).design.node.has_lower_bound
 
 
 def test_arrivals_that_were_not_sustained_are_no_bound():

@@ -131,8 +131,9 @@ def score(seed):
     faults = {
         "too few": order_ratio < MIN_ORDER_RATIO,
         "too many": order_ratio > MAX_ORDER_RATIO,
-        "false pass": (cluster.next_month_cpu > LIMIT and forecast.evaluation.holds) or (not fits and is_quiet),
-        "false failure": fits and not (forecast.evaluation.holds and verdict.holds),
+        "false pass": (cluster.next_month_cpu > LIMIT and forecast._analysis.evaluation.holds)
+        or (not fits and is_quiet),
+        "false failure": fits and not (forecast._analysis.evaluation.holds and verdict.holds),
         "needless warning": fits and cluster.shape in CALM_SHAPES and not is_quiet,
     }
     return {"shape": cluster.shape, "order / need": order_ratio, **faults, "right": not any(faults.values())}

@@ -39,7 +39,7 @@ def cluster(history):
 )
 def test_a_cluster_that_fits_needs_no_order(history):
     forecast = cluster(history).forecast(12)
-    assert forecast.evaluation.holds
+    assert forecast._analysis.evaluation.holds
     assert forecast.steps.empty
 
 

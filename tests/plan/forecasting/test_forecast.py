@@ -46,7 +46,7 @@ def test_a_steady_growth_gives_the_months_nodes_and_costs_of_the_closed_form():
     assert column(answer, "nodes") == column(answer, "nodes_p50") == nodes.tolist()
     assert column(answer, "probability") == [0] * 8 + [1] * 4  # 12 log2(1.6) is 8.1 months
     reserved = np.sort(nodes)[7]
-    assert {name: value for name, value in answer.numbers.items() if value is not None} == {
+    assert {name: value for name, value in answer._numbers.items() if value is not None} == {
         "growth": 1,
         "limit": pytest.approx(16_000, rel=1e-4),
         "first_missed": "utilisation",
@@ -77,7 +77,7 @@ def test_each_dated_event_gets_a_step():
     steps = {step["month"]: (step["nodes"], step["event"]) for step in answer["steps"]}
     assert answer["numbers"]["runs_out"] == "2027-06"
     assert (steps["2027-11"], steps["2028-11"]) == ((15, "Black Friday"), (21, "Black Friday 2028"))
-    assert answer["numbers"]["limit"] == pytest.approx(plan.headroom().numbers["alert_rate"], rel=0.006)
+    assert answer["numbers"]["limit"] == pytest.approx(plan.headroom()._numbers["alert_rate"], rel=0.006)
     evaluation = plan.evaluate()
     assert evaluation.to_dict()["forecast"]["steps"] == answer["steps"]
     assert re.search(r"November 2027 +15 +Black Friday\n", str(evaluation))
@@ -97,7 +97,7 @@ def test_a_history_gives_the_month_of_the_true_crossing(traffic):
     times, future = series("2026-01-01", "2027-01-01", step=6 * 3600, seed=1)
     crossing = str(times[np.argmax(1.4 * future > 12 * PER_NODE)].astype("datetime64[s]").astype("datetime64[M]"))
     answer = simple({"history": traffic}, nodes=12).forecast()
-    numbers = answer.numbers
+    numbers = answer._numbers
     assert 0 <= (np.datetime64(numbers["runs_out"]) - np.datetime64(crossing)).astype(int) <= 1
     assert numbers["runs_out_early"] < crossing
     highest = np.maximum.accumulate(answer.paths, axis=1)
@@ -125,8 +125,8 @@ def test_the_data_history_decides_when_disks_run_out(tmp_path, traffic):
     used = np.round(6000 * 2 ** ((times - times[-1]) / (365.25 * 86_400)))
     workload = {"history": traffic, "data_history": str(write_csv(tmp_path / "disk.csv", times, used, "used (GB)"))}
     answer = simple(workload, nodes=20, targets={"disk": 0.8}, cluster={"disk": "500 GB"}).forecast()
-    assert answer.numbers["first_missed"] == "disk"
-    assert answer.numbers["runs_out"] in ("2026-05", "2026-06")  # 12 log2(8 / 6) is 5.0 months
+    assert answer._numbers["first_missed"] == "disk"
+    assert answer._numbers["runs_out"] in ("2026-05", "2026-06")  # 12 log2(8 / 6) is 5.0 months
     assert column(answer, "data_p50")[0] == pytest.approx(6.35e12, rel=0.02)
     firm_nodes = int(answer.table.to_frame()["nodes needed (p95)"].iloc[-1])
     assert firm_nodes == pytest.approx(column(answer, "data_p95")[-1] / 400e9, abs=1)
@@ -139,12 +139,14 @@ def test_the_forecast_proposes_a_fix_once_more_nodes_do_not_help():
     workload = DOUBLING | {"rate": 2000, "objects": 1e6, "hottest": 0.2}
     answer = simple(workload, nodes=20).forecast(months=24)
     (step,) = answer.to_dict()["steps"]
-    assert answer.evaluation._decision.outlook.blocked <= 12  # the hottest key alone has 1,600 requests/s after a year
-    assert step["month"] == answer.numbers["runs_out"]
+    assert (
+        answer._analysis.evaluation._decision.outlook.blocked <= 12
+    )  # the hottest key alone has 1,600 requests/s after a year
+    assert step["month"] == answer._numbers["runs_out"]
     assert "cache" in step["label"]
     assert "stale" in step["tradeoffs"][0]
     assert column(answer, "nodes") == [20] * 24
-    assert answer.numbers["cost"] == pytest.approx(2 * 20 * 1200)
+    assert answer._numbers["cost"] == pytest.approx(2 * 20 * 1200)
 
 
 @pytest.mark.slow(after=2)
@@ -160,7 +162,7 @@ def test_without_a_date_only_the_command_reads_the_clock(tmp_path):
     path = tmp_path / "plan.toml"
     path.write_text(re.sub(r"(?m)^(as_of|events).*", "", STORY), encoding="utf-8")
     assert says(read_plan(path).evaluate().verdict, snapshot("runs out of capacity in {} months"), 6)
-    assert read_plan(path).forecast().numbers["runs_out"] == "+6"
+    assert read_plan(path).forecast()._numbers["runs_out"] == "+6"
     months = {f"{datetime.date.today():%Y-%m}"}
     table = json.loads(CliRunner().invoke(main, ["ask", "forecast", str(path), "--json"]).output)["table"]
     assert table[0]["month"] in months | {f"{datetime.date.today():%Y-%m}"}
@@ -199,7 +201,7 @@ def test_a_system_grows_each_component(traffic):
     highest = np.quantile(answer.paths.max(axis=1), 0.8)
     last = answer.to_dict()["table"][-1]
     assert (last["nodes of web"], last["nodes of db"]) == (math.ceil(highest / 1600), math.ceil(0.75 * highest / 3200))
-    assert (answer.numbers["component"], answer.numbers["limit"]) == ("web", pytest.approx(16_000, rel=0.006))
+    assert (answer._numbers["component"], answer._numbers["limit"]) == ("web", pytest.approx(16_000, rel=0.006))
     assert not plan.evaluate().holds
 
 

@@ -179,7 +179,7 @@ def test_steps_have_their_nodes_cost_deadline_and_the_limit_that_they_lift():
 
 
 def test_nodes_stop_helping_at_the_most_that_the_store_allows():
-    future = plan_outlook(simple(DOUBLING).with_values({"placement.most_nodes": 11}))
+    future = plan_outlook(simple(DOUBLING).replace(**{"placement.most_nodes": 11}))
     assert (future.blocked, future.dead_end, future.reservation(3)) == (9, 9, None)
     assert MonthlyBudget(future.table).bill() is None
     assert MonthlyBudget(future.table).bill(8).total == pytest.approx(8000)
@@ -311,7 +311,7 @@ def test_the_highest_peak_of_the_last_year_is_compared_with_the_limit(tmp_path):
 def test_a_history_is_sized_for_the_95th_percentile_of_three_months_and_the_80th_of_all(tmp_path):
     plan = simple({"history": history_file(tmp_path, [8000] * 6)}, events={"Sale": {"times": 3, "in": "2 months"}})
     answer = plan.forecast()
-    assert answer.past_peaks == pytest.approx([8000] * 6)
+    assert answer._past_peaks == pytest.approx([8000] * 6)
     assert np.median(answer.paths, axis=0) == pytest.approx([8000] * 12, rel=0.002)
     future = plan_outlook(plan)
     model = future.ahead(future.model, 5 * MONTH)

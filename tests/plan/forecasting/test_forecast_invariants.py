@@ -46,7 +46,7 @@ def grown(plan, month):
     """Return a plan with the load and the data of the end of a month. Now is the middle of month 0."""
     factor = (1 + plan.value("workload.growth")) ** ((month + 0.5) / 12)
     rate, objects = (factor * plan.value(f"workload.{key}") for key in ("rate", "objects"))
-    return plan.with_values({"workload.rate": rate, "workload.objects": round(objects), "workload.growth": 0.0})
+    return plan.replace(**{"workload.rate": rate, "workload.objects": round(objects), "workload.growth": 0.0})
 
 
 def as_only_store(plan):

@@ -42,7 +42,7 @@ def test_a_busy_primary_gets_the_next_machine_of_its_family():
     assert step["change"] == plan.evaluate().recommended.change
     assert step["change"] == {"cluster.machine": "r6i.8xlarge", "cluster.capacity": pytest.approx(170_000)}
     assert step["cost"] > plan.evaluate().cost
-    assert plan.evaluate().cost < answer.numbers["cost"] < step["cost"]
+    assert plan.evaluate().cost < answer._numbers["cost"] < step["cost"]
     assert answer.to_frame()["nodes"].tolist() == [3] * 12
     assert str(answer).startswith("Change to r6i.8xlarge by 2027-05-01")
     assert plan.evaluate()._advice_sentences.startswith("Change to r6i.8xlarge by 2027-05-01")
@@ -118,15 +118,15 @@ def test_a_budget_runs_out_like_any_other_target():
     plan = keyspaces(cost=80_000)
     months = 12 * math.log(80_000 / plan.evaluate().cost) / math.log(1.3)
     answer = plan.forecast(months=24)
-    assert (answer.numbers["runs_out"], answer.numbers["first_missed"]) == (f"+{round(months)}", "cost")
-    assert answer.numbers["limit"] == pytest.approx(16_000 * plan.evaluate()._decision.limit.factor)
+    assert (answer._numbers["runs_out"], answer._numbers["first_missed"]) == (f"+{round(months)}", "cost")
+    assert answer._numbers["limit"] == pytest.approx(16_000 * plan.evaluate()._decision.limit.factor)
     assert says(plan.evaluate().verdict.lower(), snapshot("the budget runs out in {} months"), 13)
 
 
 @pytest.mark.weekly
 def test_an_uncertain_growth_gives_the_budget_a_range_of_months():
     plan = keyspaces(cost=80_000).replace(growth={"p5": 0.2, "p50": 0.3, "p95": 0.5})
-    numbers = plan.forecast(months=24).numbers
+    numbers = plan.forecast(months=24)._numbers
     months = [12 * math.log(80_000 / plan.evaluate().cost) / math.log(factor) for factor in (1.5, 1.3, 1.2)]
     run_out_months = [numbers[name] for name in ("runs_out_early", "runs_out", "runs_out_late")]
     assert run_out_months == [f"+{round(month)}" for month in months]
@@ -136,7 +136,7 @@ def test_an_uncertain_growth_gives_the_budget_a_range_of_months():
 def test_a_table_has_no_nodes():
     answer = keyspaces().forecast()
     assert answer.to_frame()["nodes"].isna().all()
-    assert "node" not in answer.details()
+    assert "node" not in answer.full_text()
 
 
 @pytest.mark.slow
@@ -160,12 +160,12 @@ def test_spare_nodes_are_given_up_when_the_budget_runs_out_and_are_not_reserved(
         cluster={"nodes": 18, "zones": 3, "capacity": 9000, "price": 1000},
         targets={"utilisation": 0.7},
     )
-    plan = plan.with_values({"targets.cost": 1.05 * plan.evaluate().cost})
+    plan = plan.replace(**{"targets.cost": 1.05 * plan.evaluate().cost})
     answer = plan.forecast()
     (step,) = answer.to_dict()["steps"]
-    assert (step["month"], step["reason"]) == (answer.numbers["runs_out"], "budget")
-    assert answer.numbers["reserved_nodes"] == step["nodes"] < 18
-    assert plan.replace(**step["change"]).forecast().numbers["runs_out"] is None
+    assert (step["month"], step["reason"]) == (answer._numbers["runs_out"], "budget")
+    assert answer._numbers["reserved_nodes"] == step["nodes"] < 18
+    assert plan.replace(**step["change"]).forecast()._numbers["runs_out"] is None
 
 
 @pytest.mark.weekly
@@ -184,7 +184,7 @@ def test_a_full_log_limits_the_headroom_and_the_forecast():
         targets=TARGETS,
     )
     assert plan.evaluate()._decision.limit.factor == pytest.approx(80 / 70, rel=0.01)
-    numbers = plan.replace(growth="30%").forecast().numbers
+    numbers = plan.replace(growth="30%").forecast()._numbers
     assert (numbers["runs_out"], numbers["first_missed"]) == ("+6", "disk")  # 12 ln(8 / 7) / ln(1.3) is 6.1
     assert numbers["limit"] == pytest.approx(600_000 * 80 / 70, rel=0.01)
 
@@ -243,8 +243,8 @@ def test_nodes_are_not_reserved_before_they_are_added():
     answer = plan.forecast(on_demand=3)
     nodes = answer.to_frame()["nodes"]
     reserved = sorted(nodes)[7]
-    assert answer.numbers["reserved_nodes"] == plan.forecast(36, on_demand=3).numbers["reserved_nodes"] == reserved
-    assert answer.numbers["cost"] == pytest.approx(100 * (nodes + 2 * (nodes - reserved).clip(lower=0)).sum())
+    assert answer._numbers["reserved_nodes"] == plan.forecast(36, on_demand=3)._numbers["reserved_nodes"] == reserved
+    assert answer._numbers["cost"] == pytest.approx(100 * (nodes + 2 * (nodes - reserved).clip(lower=0)).sum())
     assert f"Reserve 6 nodes now and {reserved - 6} more" in answer.reasons[1]
 
 
@@ -253,11 +253,11 @@ def test_a_history_above_the_limit_is_reported_and_its_spike_is_the_reason():
     plan = shared_plan(GROWING)
     answer = plan.forecast()
     evaluation = plan.evaluate()
-    assert answer.past_peaks[-1] > answer.numbers["limit"]
-    assert answer.numbers["exceeded_in"] == "2026-11"
+    assert answer._past_peaks[-1] > answer._numbers["limit"]
+    assert answer._numbers["exceeded_in"] == "2026-11"
     assert all("already exceeded in November 2026" in text for text in (answer.reasons[0], evaluation._finding))
     assert summary(evaluation, "").steps["reason"][-1] == snapshot("yearly spike in November")
-    assert plan.replace(nodes=18).forecast().numbers["exceeded_in"] is None
+    assert plan.replace(nodes=18).forecast()._numbers["exceeded_in"] is None
 
 
 def run(*arguments):

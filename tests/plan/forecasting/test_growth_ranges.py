@@ -48,7 +48,7 @@ def test_a_range_from_zero_keeps_its_percentiles_and_never_shrinks():
 @pytest.mark.weekly
 @pytest.mark.parametrize(("p50", "events"), [(0, {"Sale": {"times": 2, "in": "5 months"}}), (0.4, {})])
 def test_a_range_from_zero_is_sized_for_its_upper_end(p50, events):
-    plan = ranged(0, p50, 2.3, events=events).with_values({"targets.disk": "80%"})  # or optimize keeps to 55%
+    plan = ranged(0, p50, 2.3, events=events).replace(**{"targets.disk": "80%"})  # or optimize keeps to 55%
     nodes = 15  # 9 * 3.3 * 36% / 80% is 13.4, in three zones
     assert plan.forecast().steps["nodes"].max() == plan.optimize().design.nodes == nodes
 

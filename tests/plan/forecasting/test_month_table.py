@@ -63,7 +63,7 @@ def test_the_budget_is_the_sum_of_its_months(kind, seed):
     rows = forecast.to_frame()
     for nodes, cost in (("nodes", "cost"), ("nodes_p50", "cost_p50")):
         assert rows[cost].tolist() == pytest.approx((rows[nodes] * PRICE / 12).tolist())
-        assert forecast.numbers[cost] == pytest.approx(sum(row[cost] for row in forecast.to_dict()["table"]))
+        assert forecast._numbers[cost] == pytest.approx(sum(row[cost] for row in forecast.to_dict()["table"]))
     steps = forecast.steps.query("months < 12")
     assert steps["cost"].tolist() == pytest.approx((12 * rows["cost"][steps["months"]]).tolist())
 
@@ -80,7 +80,7 @@ def test_the_advice_to_reserve_is_a_detail_unless_the_months_are_priced_with_it(
     assert forecast.cost == pytest.approx(100 * nodes.sum())
     assert forecast.reserved_nodes == 10
     assert "reserve" not in str(forecast).lower()
-    assert "reserve 10 nodes" in " ".join(forecast.details().lower().split())
+    assert "reserve 10 nodes" in " ".join(forecast.full_text().lower().split())
     reserved = plan.forecast(on_demand=2.1)
     assert reserved.cost == pytest.approx(100 * (10 + 2.1 * (nodes - 10)).sum())
     assert "reserve 10 nodes" in " ".join(str(reserved).lower().split())
@@ -94,7 +94,7 @@ def test_the_months_of_the_median_have_their_own_cost():
 
 
 def test_a_month_without_a_design_has_no_cost():
-    forecast = simple(DOUBLING).with_values({"placement.most_nodes": 11}).forecast()
+    forecast = simple(DOUBLING).replace(**{"placement.most_nodes": 11}).forecast()
     assert forecast.to_frame()["cost"].isna().tolist() == [False] * 9 + [True] * 3
     assert forecast.cost is None
 
@@ -108,13 +108,13 @@ def test_a_plan_with_histories_recommends_its_largest_order(kind, seed):
     plan = random_plan(kind, seed)
     recommended = plan.evaluate().recommended
     assert TODAYS_NODES < recommended.nodes == plan.forecast().steps["nodes"].max()
-    assert plan.with_values(recommended.change).forecast().steps.empty
+    assert plan.replace(**recommended.change).forecast().steps.empty
 
 
 @pytest.mark.weekly
 @pytest.mark.parametrize("months", [6, 18])
 def test_the_largest_order_is_that_until_the_horizon(months):
-    plan = random_plan("histories", 0).with_values({"explore.horizon": f"{months} months"})
+    plan = random_plan("histories", 0).replace(**{"explore.horizon": f"{months} months"})
     assert plan.evaluate().recommended.nodes == plan.forecast(months).steps["nodes"].max()
 
 
@@ -134,7 +134,7 @@ def test_an_order_that_only_both_risks_together_need_is_recommended():
 def test_orders_above_the_cost_target_do_not_end_with_a_smaller_one():
     plan = random_plan("histories", 0)
     nodes = plan.forecast().steps["nodes"].tolist()
-    plan = plan.with_values({"targets.cost": (nodes[-1] - 0.5) * PRICE})
+    plan = plan.replace(**{"targets.cost": (nodes[-1] - 0.5) * PRICE})
     assert plan.forecast().steps["nodes"].tolist() == nodes
 
 

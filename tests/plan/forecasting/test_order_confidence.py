@@ -98,7 +98,7 @@ def cluster(history, **targets):
 
 
 def short_answers(plan):
-    return [" ".join(str(answer).split()) for answer in (plan.forecast(), plan.ask("forecast"), plan.evaluate())]
+    return [" ".join(str(answer).split()) for answer in (plan.forecast(), plan._ask("forecast"), plan.evaluate())]
 
 
 @pytest.mark.slow

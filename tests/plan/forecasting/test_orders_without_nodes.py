@@ -21,8 +21,8 @@ def postgresql(lead_time="1 month", cpu="48%", rate=9000):
 def test_another_machine_is_ordered_a_lead_time_before_the_cpu_runs_out(lead_time, order_by):
     # 48% grows to 70% after ln(70 / 48) / ln(1.5) years, which is 11.2 months.
     forecast = postgresql(lead_time).forecast()
-    assert forecast.numbers["runs_out"] == "2027-11"
-    assert (forecast.numbers["order_by"], forecast.numbers["order_nodes"]) == (order_by, 0)
+    assert forecast._numbers["runs_out"] == "2027-11"
+    assert (forecast._numbers["order_by"], forecast._numbers["order_nodes"]) == (order_by, 0)
     assert order_by in forecast.decision
     assert not any("add a measurement such as cpu" in note for note in forecast.notes)
 

@@ -81,7 +81,7 @@ def test_a_system_may_state_its_confidence():
         services={"web": {"nodes": 16, "workers": 1, "latency": "1 ms"}},
         targets={"utilisation": "70%"},
     )
-    for plan, share in ((system, 0.8), (system.with_values({"targets.confidence": "95%"}), 0.95)):
+    for plan, share in ((system, 0.8), (system.replace(**{"targets.confidence": "95%"}), 0.95)):
         forecast = plan.forecast()
         assert forecast.steps["nodes"].max() == nodes_for(forecast, share)[-1]
 
@@ -111,7 +111,7 @@ def test_a_search_prices_the_traffic_of_the_median_load():
         targets={"utilisation": "70%"},
     )
     best = plan.optimize(replicas=[3])
-    outlook = plan.with_values(best.change).evaluate()._decision.outlook
+    outlook = plan.replace(**best.change).evaluate()._decision.outlook
     assert best.cost == pytest.approx(outlook.yearly_cost(outlook.schedule.today, 11), rel=0.01)
 
 

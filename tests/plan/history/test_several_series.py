@@ -85,9 +85,9 @@ def sizes(tmp_path):
 def test_a_history_of_one_copy_is_extended_as_a_straight_line(sizes):
     """80% of 3.75 TB is reached after 8 months, and there are 3.3 TB after a year."""
     plan = plan_of(rate=100, data="2.4 TB", data_history={"file": str(sizes), "copies": 1})
-    forecast = plan.ask("forecast")
+    forecast = plan._ask("forecast")
     assert plan._model.model.disk_use == pytest.approx(0.64)
-    assert forecast.numbers["runs_out"] in ("2027-07", "2027-08")
+    assert forecast._numbers["runs_out"] in ("2027-07", "2027-08")
     assert forecast.to_frame()["data_p50"].iloc[11] == pytest.approx(3.3e12, rel=0.01)
     assert not any("Warning" in note for note in plan.notes)
 

@@ -321,7 +321,7 @@ def test_answers_say_how_the_file_was_read(tmp_path, plan_of):
     line += "12,000 requests/s on average."
     evaluation = plan.evaluate()
     assert (evaluation.files_read, evaluation.file_warnings) == ([line], [])
-    for answer in (evaluation, plan.ask("headroom")):
+    for answer in (evaluation, plan._ask("headroom")):
         assert " ".join(str(answer).split()).count(line) == 1
         (reading,) = answer.to_dict()["files"]
         assert (reading["value"], reading["assumed"]) == (pytest.approx(12_000), False)
@@ -429,4 +429,4 @@ def test_a_forecast_gives_the_measured_and_the_forecast_trend(tmp_path):
         workload={"history": write(tmp_path, "\n".join(["date,rps", *rows]))}, cluster=CLUSTER
     ).forecast()
     measured, expected = re.search(r"(\d+)% per year as measured, \+(\d+)% as", " ".join(forecast.reasons)).groups()
-    assert (int(measured), int(expected)) == pytest.approx((60, 100 * forecast.numbers["growth"]), abs=2)
+    assert (int(measured), int(expected)) == pytest.approx((60, 100 * forecast._numbers["growth"]), abs=2)

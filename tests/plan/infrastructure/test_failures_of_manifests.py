@@ -165,7 +165,7 @@ def test_racks_change_nothing_in_one_zone(file, tolerate):
 def test_a_provider_knows_its_zones_and_runs_its_own_coordinator(file, code, system):
     own = plan_of(file, code)
     assert not own.evaluate().holds
-    assert own.with_values({"system": system}).evaluate().holds
+    assert own.replace(**{"system": system}).evaluate().holds
     assert plan_of(file, code, system=system).evaluate().holds
 
 
@@ -215,7 +215,7 @@ def test_the_advised_edit_of_the_manifest_passes(file, code, tolerate, zones):
         assert "placement" not in edited.tables
         assert edited.plan(file).evaluate().holds
     else:
-        assert sample.plan(file).with_values(evaluation._decision.fix.change).evaluate().holds
+        assert sample.plan(file).replace(**evaluation._decision.fix.change).evaluate().holds
 
 
 @pytest.mark.slow

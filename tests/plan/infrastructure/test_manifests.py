@@ -123,7 +123,7 @@ def test_cloudnative_pg_has_fractions_of_a_cpu_and_synchronous_replicas(file):
     plan = cluster_plan(write(file, manifests), "Cluster/shop-db", zones=3)
     assert values_of(plan, "system", "nodes", "memory", "disk") == ("postgresql", 3, 6 * GiB, 200 * GiB)
     assert values_of(plan, "vcpu") == pytest.approx((1.5,))
-    assert plan.with_values({"cluster.vcpu": 3}).design.capacity == pytest.approx(2 * plan.design.capacity)
+    assert plan.replace(**{"cluster.vcpu": 3}).design.capacity == pytest.approx(2 * plan.design.capacity)
     manifests[4]["spec"]["postgresql"] = {"synchronous": {"method": "any", "number": 1}}
     assert cluster_plan(write(file, manifests), "Cluster/shop-db").design.consistency.writes == 2
 

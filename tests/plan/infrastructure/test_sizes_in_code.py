@@ -60,7 +60,7 @@ def test_unknown_subnets_are_the_fewest_zones_that_divide_the_brokers(file, brok
 def test_the_replicas_of_msk_follow_a_change_of_its_open_zones(file):
     plan = cluster_plan(write(file, terraform_plan(msk(6))))
     assert plan.replace(rate=2000)._code_links[0].guessed_zones == 2
-    three_zones = plan.with_values({"cluster.zones": 3})
+    three_zones = plan.replace(**{"cluster.zones": 3})
     assert (three_zones.design.replicas, three_zones._code_links[0].guessed_zones) == (3, 0)
 
 

@@ -198,7 +198,7 @@ def test_a_fix_names_the_attribute_and_that_edit_meets_the_targets(file):
 def test_naming_another_resource_replaces_all_values_of_the_first(file):
     other = resource("aws_db_instance.logs", engine="mysql", instance_class="db.m6g.large", allocated_storage=50)
     plan = cluster_plan(write(file, terraform_plan(*database(), other)), "aws_db_instance.orders")
-    changed = plan.with_values({"cluster.from.resource": "aws_db_instance.logs"})
+    changed = plan.replace(**{"cluster.from.resource": "aws_db_instance.logs"})
     assert values_of(changed, "nodes", "machine", "disk_bandwidth") == (1, "db.m6g.large", None)
 
 
@@ -222,5 +222,5 @@ def test_only_a_contradiction_is_drift(file, cluster, tables, drifted):
 
 
 def test_another_store_keeps_the_size_but_not_the_standby(file):
-    plan = cluster_plan(write(file, terraform_plan(*database()))).with_values({"system": "aurora"})
+    plan = cluster_plan(write(file, terraform_plan(*database()))).replace(**{"system": "aurora"})
     assert (plan.design.nodes, plan.design.placing.standbys) == (3, 0)

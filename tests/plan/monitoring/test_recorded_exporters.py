@@ -161,7 +161,7 @@ def test_init_writes_a_plan_that_has_a_forecast(prometheus, job, tmp_path):
     assert re.search(r"^growth = .*TODO", text, re.MULTILINE)
     assert max(map(len, [*text.splitlines(), *result.output.replace(str(tmp_path), "").splitlines()])) <= 80
     assert list(tmp_path.iterdir()) == [path]
-    assert read_plan(path).forecast().numbers["limit"] > 0
+    assert read_plan(path).forecast()._numbers["limit"] > 0
     path.write_text(re.sub(r"^# (?=machine|disk)", "", text, flags=re.MULTILINE), encoding="utf-8")
     assert read_plan(path).design.machine
 
@@ -181,7 +181,7 @@ def test_init_saves_a_long_history_beside_the_plan(prometheus, tmp_path):
     assert plan.workload.load.mean() == pytest.approx(1000 * 2 ** (-14 / 365), rel=0.01)
     first_rate = float((tmp_path / "db_load.csv").read_text(encoding="utf-8").splitlines()[1].split(",")[1])
     assert first_rate == pytest.approx(1000 * 2 ** (-91 / 365), rel=0.2)
-    assert plan.forecast().numbers["growth"] > 0
+    assert plan.forecast()._numbers["growth"] > 0
 
     path.unlink()
     assert "db_load.csv" in run(*arguments).stderr
@@ -367,7 +367,7 @@ def test_the_limits_that_init_reads_decide_the_answer(prometheus, tmp_path):
     init(prometheus, tmp_path / "full", "redis", 'case="full"')
     assert not read_plan(tmp_path / "full" / "db.toml").evaluate().holds
     init(prometheus, tmp_path / "pools", "postgresql", 'case="fixed-pools"')
-    limit = read_plan(tmp_path / "pools" / "db.toml").forecast().numbers["limit"]
+    limit = read_plan(tmp_path / "pools" / "db.toml").forecast()._numbers["limit"]
     assert limit == pytest.approx(2000 * 0.7 / 0.15, rel=0.01)
 
 

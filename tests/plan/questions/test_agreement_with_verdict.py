@@ -24,11 +24,11 @@ def test_a_cold_cache_overloads_the_nodes_until_the_first_fetch_returns():
     """For 20 ms, ten times the capacity arrives. The queue is then 9 x 20 ms long, and holds about 1,000 requests."""
     evaluation = cached().evaluate()
     question = cached().cold_cache()
-    assert question.numbers["longest_wait"] == pytest.approx(0.18, rel=0.03)
-    assert question.numbers["survives"]
+    assert question._numbers["longest_wait"] == pytest.approx(0.18, rel=0.03)
+    assert question._numbers["survives"]
     assert starts_with(question.decision, snapshot("The nodes recover from a cold cache"))
     assert evaluation._decision.uncovered == []
-    refreshes = question.expiry["refreshed_by_requests"].iloc[0]
+    refreshes = question._analysis.expiry["refreshed_by_requests"].iloc[0]
     assert refreshes == pytest.approx(0.99 * 50_000 * 0.02, rel=0.03)
     assert any(f"{refreshes:,.0f} requests refresh it" in warning for warning in evaluation._decision.words.risks)
 
@@ -47,12 +47,12 @@ def test_a_hot_key_on_a_disk_bound_node_is_measured_on_the_cpu():
         cluster={"nodes": 9, "zones": 3, "machine": "m6i.4xlarge", "disk": "1 TB"},
     )
     question = plan.hot_keys()
-    assert question.peak.bottleneck == "disk operations"
+    assert question._analysis.peak.bottleneck == "disk operations"
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         assert set(question.to_frame()["pieces"]) == {1}
     assert question.pieces == 1
-    assert question.numbers["hottest_key_utilisation"] == pytest.approx(question.peak.cpu.hottest, rel=0.01)
+    assert question._numbers["hottest_key_utilisation"] == pytest.approx(question._analysis.peak.cpu.hottest, rel=0.01)
 
 
 def test_false_failovers_decide_the_election_timeout():
@@ -63,9 +63,9 @@ def test_false_failovers_decide_the_election_timeout():
         risks={"election": {"members": 3, "heartbeat": "100 ms", "timeout": "1 s"}},
     )
     question = plan.failover()
-    assert question.numbers["best_timeout"] == pytest.approx(1.0)
+    assert question._numbers["best_timeout"] == pytest.approx(1.0)
     assert not question.change
-    assert question.better.low[0] < 1  # without the disruption of false failovers
+    assert question._analysis.fastest_election.low[0] < 1  # without the disruption of false failovers
 
 
 @pytest.mark.parametrize(("outage", "seconds"), [(600, 11_400), (900, 17_100), (86_400, 1_641_600)])
@@ -79,7 +79,7 @@ def test_a_backlog_that_outlasts_the_simulation_still_drains(outage, seconds):
         },
         queues={"jobs": {"system": "sqs", "consumer": "worker"}},
     )
-    answer = plan.ask("recovery", outage=outage)
+    answer = plan._ask("recovery", outage=outage)
     assert answer.to_frame()["drain_seconds"].tolist() == pytest.approx([seconds], rel=1e-6)
     assert "never" not in str(answer)
 

@@ -18,10 +18,10 @@ PLANS = {
 @pytest.mark.parametrize("name", PLANS)
 def test_each_point_has_the_cost_that_the_planner_finds(name):
     answer = ring(PLANS[name]).cache_size()
-    searches = [answer._analysis.sized(option) for option in answer.curve]
-    assert answer.best == min(searches, key=lambda cache: cache.rank).option
+    searches = [answer._analysis.sized(option) for option in answer._analysis.curve]
+    assert answer._analysis.best == min(searches, key=lambda cache: cache.rank).option
     expected_costs = [answer._analysis._ranked_figures(cache).cost for cache in searches]
-    assert [option.cost for option in answer.curve] == pytest.approx(expected_costs, rel=1e-3)
+    assert [option.cost for option in answer._analysis.curve] == pytest.approx(expected_costs, rel=1e-3)
 
 
 def test_a_cache_within_the_budget_beats_a_tiny_one_above_it():
@@ -29,7 +29,7 @@ def test_a_cache_within_the_budget_beats_a_tiny_one_above_it():
     answer = plan.cache_size()
     assert "cache.objects" in answer.change
     assert answer.cost < 35_900
-    assert plan.with_values(answer.change).evaluate().holds
+    assert plan.replace(**answer.change).evaluate().holds
 
 
 def test_a_cache_that_saves_nothing_is_not_called_the_best():

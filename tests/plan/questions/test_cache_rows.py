@@ -30,7 +30,7 @@ def seeded_plan(seed, keys):
         cluster={"nodes": 15, "zones": 3, "capacity": 10_000, "price": 1000, "traffic_prices": {}},
         placement={"replicas": 1},
         targets={"utilisation": "60%"},
-    ).with_values(keys)
+    ).replace(**keys)
 
 
 def keys_of_row(row):
@@ -53,7 +53,7 @@ def test_each_row_is_true_of_the_plan_with_its_settings(seed, feature):
     assert len(rows) >= 8
     assert sum("workload.alpha" in row.get("note", "") for row in rows) == 2
     for row in rows:
-        evaluation = plan.with_values(keys_of_row(row)).evaluate()
+        evaluation = plan.replace(**keys_of_row(row)).evaluate()
         at_peak = evaluation.model.under(plan.workload.load.peak())
         assert 100 * at_peak.hit_ratio == pytest.approx(row["hit_ratio_percent"], abs=0.05), row
         assert evaluation.model.cost == pytest.approx(row["cost_per_year"], rel=0.001), row
@@ -64,7 +64,7 @@ def test_each_row_is_true_of_the_plan_with_its_settings(seed, feature):
 
 def test_the_rows_of_a_cold_cache_are_those_of_the_advised_plan():
     plan = seeded_plan(3, {})
-    advised = plan.with_values(plan.cache_size().change)
+    advised = plan.replace(**plan.cache_size().change)
     states = {
         situation.cold: state for situation, state in advised.evaluate()._decision.states.items() if not situation.lost
     }

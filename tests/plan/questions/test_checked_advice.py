@@ -67,8 +67,8 @@ def assert_checked(plan, answer):
         assert answer.cost == pytest.approx(changed.cost)
         assert any(plan.value(key) != value for key, value in answer.change.items())
     assert as_json["options"] == json.loads(json.dumps(answer.options.to_dict()["options"]))
-    assert as_json["moves"] == answer.moves == answer.options.moves
-    assert bool(answer.moves) == answer.applies
+    assert as_json["moves"] == answer._moves == answer.options.moves
+    assert bool(answer._moves) == answer.applies
     for option in answer.options:
         assert option.recommended == (option is answer.recommended)
         assert option.tradeoffs or option.disruption in ("none", "resize")
@@ -87,7 +87,7 @@ def assert_checked(plan, answer):
 @pytest.mark.parametrize("text", [TWO_REGIONS, TWO_ZONES, BLACK_FRIDAY], ids=["regions", "zones", "event"])
 def test_every_answer_fixes_a_plan_that_misses_its_targets(name, text):
     plan = plan_of(text)
-    assert_checked(plan, plan.ask(name))
+    assert_checked(plan, plan._ask(name))
 
 
 def test_a_suggestion_that_misses_a_target_is_rejected():
@@ -117,7 +117,7 @@ def test_the_keys_of_each_consistency_give_that_consistency(system):
 def test_tolerating_a_region_failure_rules_out_cross_region_quorums():
     plan = plan_of(TWO_REGIONS)
     answer = plan.consistency()
-    assert answer.numbers["consistency"] == "LOCAL_QUORUM"
+    assert answer._numbers["consistency"] == "LOCAL_QUORUM"
     assert answer.change == advised_change(plan.evaluate())
     assert answer.tradeoffs == [
         "a region failure can lose acknowledged writes",
@@ -132,13 +132,13 @@ def test_tolerating_a_region_failure_rules_out_cross_region_quorums():
 def test_tolerating_a_zone_failure_needs_three_zones():
     answer = plan_of(TWO_ZONES).replicas_and_zones()
     assert answer.change == {"cluster.zones": 3}
-    assert (answer.numbers["replicas"], answer.numbers["zones"], answer.numbers["nodes"]) == (3, 3, 3)
+    assert (answer._numbers["replicas"], answer._numbers["zones"], answer._numbers["nodes"]) == (3, 3, 3)
 
 
 @pytest.mark.slow
 def test_retries_limit_the_headroom():
     """The nodes serve 12,000 requests/s. With 3 attempts, they do not recover from 4,000 on."""
-    numbers = plan_of(RETRIES).headroom().numbers
+    numbers = plan_of(RETRIES).headroom()._numbers
     assert numbers["first_missed"] == "recovery"
     assert numbers["alert_rate"] == pytest.approx(4_000, rel=0.03)
     assert numbers["headroom"] == pytest.approx(0.6, abs=0.05)
@@ -156,7 +156,7 @@ def test_no_cache_helps_a_key_with_too_many_writes():
 def test_an_overloaded_cluster_gets_nodes_and_no_speculative_reads():
     plan = plan_of(BLACK_FRIDAY)
     answer = plan.tail_latency(budget=0.15)
-    assert answer.faster
+    assert answer._analysis.hedge_is_faster
     assert list(answer.change) == ["cluster.nodes"]
     assert answer.change == advised_change(plan.evaluate())
     assert "Send a speculative read" not in answer.decision
@@ -167,11 +167,13 @@ def test_recovery_is_judged_during_the_largest_event():
     """Three attempts fit into the capacity at peak, but not on Black Friday."""
     plan = plan_of(BLACK_FRIDAY).replace(nodes=15)
     at_peak, answer = plan.replace(events={}).recovery(), plan.recovery()
-    assert at_peak.numbers["utilisation"] < 1 / 3 < answer.numbers["utilisation"]
-    assert answer.numbers["utilisation"] == pytest.approx(at_peak.numbers["utilisation"] * 4.6 / 1.8, rel=0.01)
+    assert at_peak._numbers["utilisation"] < 1 / 3 < answer._numbers["utilisation"]
+    assert answer._numbers["utilisation"] == pytest.approx(at_peak._numbers["utilisation"] * 4.6 / 1.8, rel=0.01)
     assert (at_peak.change, answer.to_dict()["numbers"]["recovery"]) == ({}, None)
     assert answer.change["clients.attempts"] == 3
-    assert plan.replace(**answer.change).recovery().seconds == answer.numbers["recovery_with_change"]
+    assert (
+        plan.replace(**answer.change).recovery()._analysis.recovery_seconds == answer._numbers["recovery_with_change"]
+    )
     assert_checked(plan, answer)
 
 
@@ -179,7 +181,7 @@ def test_recovery_is_judged_during_the_largest_event():
 def test_a_cache_is_compared_with_the_cost_of_the_verdict():
     """Without an object size, neither side pays for traffic."""
     plan = plan_of(BLACK_FRIDAY)
-    numbers = plan.cache_size().numbers
+    numbers = plan.cache_size()._numbers
     assert numbers["cost_without_cache"] == pytest.approx(
         plan.replace(nodes=numbers["nodes_without_cache"]).evaluate().cost
     )
@@ -204,7 +206,7 @@ def test_a_cache_that_does_not_pay_is_removed_once_its_hits_are_measured():
 @pytest.mark.parametrize("name", ["headroom", "tail-latency", "recovery"])
 def test_a_whole_system_gets_the_fix_of_its_verdict(name):
     plan = shared_plan(ROOT / "data" / "systems" / "shop.toml")
-    answer = plan.ask(name)
+    answer = plan._ask(name)
     assert answer.change == advised_change(plan.evaluate()) != {}
     assert_checked(plan, answer)
 
@@ -217,6 +219,6 @@ def test_the_headroom_of_a_whole_system_ends_at_a_target():
         targets={"utilisation": "70 %", "tolerate": "zone"},
     )
     answer = plan.headroom()
-    assert answer.numbers["headroom"] == pytest.approx(0.4, rel=0.01)
-    assert answer.numbers["requests_per_s"] == pytest.approx(6_000, rel=0.01)
+    assert answer._numbers["headroom"] == pytest.approx(0.4, rel=0.01)
+    assert answer._numbers["requests_per_s"] == pytest.approx(6_000, rel=0.01)
     assert answer.decision in plan.evaluate()._finding

@@ -23,7 +23,7 @@ def a_store(nodes, **cache):
 
 def test_losing_a_cache_with_half_of_the_hits_doubles_the_load():
     # all keys are alike: half of them are in the cache, so 15,000 of 30,000 reads/s reach four nodes
-    found = a_store(4).cold_cache().numbers
+    found = a_store(4).cold_cache()._numbers
     assert found["busiest_utilisation"] == pytest.approx(15 / 40, rel=0.01)
     assert found["busiest_utilisation_without_cache"] == pytest.approx(30 / 40, rel=0.01)
     assert found["survives"]
@@ -32,7 +32,7 @@ def test_losing_a_cache_with_half_of_the_hits_doubles_the_load():
 def test_the_tolerable_cache_loss_matches_the_spare_capacity():
     # two nodes do 20,000 reads/s: 5,000 of the 15,000 that the cache answers, which is a third
     answer = a_store(2).cold_cache()
-    assert answer.numbers["most_lost"] == pytest.approx(1 / 3, rel=0.02)
+    assert answer._numbers["most_lost"] == pytest.approx(1 / 3, rel=0.02)
     assert not answer.survives
     assert starts_with(answer.decision, snapshot("Restart the cache in batches of well under {}"), 3)
     assert a_store(2).cold_cache(lost=0.3).survives
@@ -41,12 +41,12 @@ def test_the_tolerable_cache_loss_matches_the_spare_capacity():
 def test_cold_utilisation_agrees_with_the_evaluation():
     plan = a_store(2)
     evaluated = next(state for situation, state in plan.evaluate()._decision.states.items() if situation.cold)
-    assert plan.cold_cache().numbers["busiest_utilisation_without_cache"] == evaluated.utilisation.median
+    assert plan.cold_cache()._numbers["busiest_utilisation_without_cache"] == evaluated.utilisation.median
 
 
 def test_overload_with_a_warm_cache_is_reported_first():
     answer = a_store(1).cold_cache()
-    assert answer.numbers["busiest_utilisation"] == pytest.approx(1.5, rel=0.01)
+    assert answer._numbers["busiest_utilisation"] == pytest.approx(1.5, rel=0.01)
     assert answer.change["cluster.nodes"] == 2
 
 
@@ -54,9 +54,9 @@ def test_overload_with_a_warm_cache_is_reported_first():
 def test_a_plan_without_a_cache_uses_the_recommended_cache():
     plan = read_plan(PLANS / "cassandra.toml")
     answer, sized = plan.cold_cache(), plan.cache_size()
-    assert answer.design.cache.size == sized.numbers["cache_objects"]
-    assert answer.numbers["nodes"] == sized.numbers["nodes"]
-    assert answer.advised
+    assert answer.design.cache.size == sized._numbers["cache_objects"]
+    assert answer._numbers["nodes"] == sized._numbers["nodes"]
+    assert answer._analysis.is_for_advised_cache
 
 
 @pytest.mark.slow
@@ -66,12 +66,12 @@ def test_applies_even_if_no_cache_is_recommended():
 
 @pytest.mark.slow
 def test_an_overload_is_a_risk_even_if_the_model_refills_the_hottest_keys_at_once():
-    plan = read_plan(PLANS / "cassandra.toml").with_values(
-        {"cluster.nodes": 24, "cache.objects": 7_320_000, "cache.writes": "cache-aside"}
+    plan = read_plan(PLANS / "cassandra.toml").replace(
+        **{"cluster.nodes": 24, "cache.objects": 7_320_000, "cache.writes": "cache-aside"}
     )
     answer = plan.cold_cache()
-    assert answer.numbers["busiest_utilisation_without_cache"] > 1
-    assert answer.numbers["longest_wait"] < 0.001
+    assert answer._numbers["busiest_utilisation_without_cache"] > 1
+    assert answer._numbers["longest_wait"] < 0.001
     assert starts_with(answer.decision, snapshot("There is a risk of overload with a cold cache on Black Friday"))
 
 
@@ -82,7 +82,7 @@ def test_each_load_has_its_utilisations_and_tolerable_loss():
     assert mean == pytest.approx([30_000, 15, 75, 100], rel=0.01)
     assert peak == pytest.approx([60_000, 30, 150, 100 * 28 / 48], rel=0.01)
     assert (answer.hit_ratio, answer.overloaded_seconds, answer.longest_wait) == pytest.approx((0.8, 0, 0))
-    assert answer.part("refill").to_frame().iloc[0].tolist()[1:] == pytest.approx([60, 24_000], rel=0.01)
+    assert answer._part("refill").to_frame().iloc[0].tolist()[1:] == pytest.approx([60, 24_000], rel=0.01)
     assert (answer._gist.choice, answer._gist.figure) == (True, pytest.approx(0.6, rel=0.01))
 
 

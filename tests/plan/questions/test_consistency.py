@@ -47,7 +47,7 @@ def test_latencies_are_order_statistics():
 
 def test_no_guarantee_is_weakened_by_default():
     answer = Plan.of(**QUIET).consistency()
-    assert (answer.numbers["consistency"], answer.change) == ("LOCAL_QUORUM", {})
+    assert (answer._numbers["consistency"], answer.change) == ("LOCAL_QUORUM", {})
     assert says(row(answer, "LOCAL_ONE")["drawback"], snapshot("a node failure can lose acknowledged writes"))
 
 
@@ -57,7 +57,7 @@ def test_a_stale_read_target_allows_a_faster_level():
     answer = plan.consistency()
     assert answer.change == {"consistency": {"reads": "LOCAL_ONE", "writes": "LOCAL_QUORUM"}}
     assert len(answer.tradeoffs) == 1
-    assert 0 < answer.numbers["stale_reads"] <= 0.01
+    assert 0 < answer._numbers["stale_reads"] <= 0.01
     changed = plan.replace(**answer.change)
     assert changed.evaluate().holds
     assert changed.consistency().change == {}
@@ -69,14 +69,14 @@ def test_a_level_that_fails_with_a_zone_down_is_not_recommended():
     answer = plan.consistency()
     assert answer.change == {"consistency": {"reads": "QUORUM", "writes": "QUORUM"}}
     assert not plan.evaluate().holds
-    assert plan.with_values({"consistency": {"reads": "QUORUM", "writes": "QUORUM"}}).evaluate().holds
+    assert plan.replace(**{"consistency": {"reads": "QUORUM", "writes": "QUORUM"}}).evaluate().holds
 
 
 def test_strong_reads_of_dynamodb_cost_twice_the_read_units():
     sizes = {"rate": 1000, "read_fraction": 1.0, "objects": 1000, "object_bytes": 4096}
     answer = Plan.of(system="dynamodb", workload=sizes).consistency()
     strong = next(each for each in answer.choices if each.fresh == 2)
-    units = [each.state.model.costs["read units"] for each in (answer.today, strong)]
+    units = [each.state.model.costs["read units"] for each in (answer._analysis.current, strong)]
     assert units == pytest.approx([1000 * 0.5 * 0.00013 * 8766, 1000 * 0.00013 * 8766])
 
 
@@ -90,7 +90,7 @@ def test_does_not_apply_to_a_single_replica():
 def test_acks_1_is_not_recommended_for_kafka():
     """acks=1 is faster, and a message may be gone with the leader of its partition."""
     answer = Plan.of(**(QUIET | {"system": "kafka"})).consistency()
-    assert (answer.best, answer.change) == (answer.today, {})
+    assert (answer._analysis.best, answer.change) == (answer._analysis.current, {})
     assert says(
         row(answer, "reads from the leader, writes wait only for the leader")["drawback"],
         snapshot("a node failure can lose acknowledged writes"),
@@ -103,7 +103,7 @@ def test_the_recommended_level_keeps_region_fault_tolerance():
     trips = [{"between": list(pair), "seconds": "70 ms"} for pair in ("ab", "ac", "bc")]
     cluster = {"nodes": 18, "regions": ["a", "b", "c"], "round_trips": trips, "capacity": 15_000}
     answer = Plan.of(**(QUIET | {"cluster": cluster}), consistency="QUORUM").consistency()
-    assert (answer.numbers["consistency"], answer.change) == ("QUORUM", {})
+    assert (answer._numbers["consistency"], answer.change) == ("QUORUM", {})
     assert ends_with(row(answer, "reads LOCAL_QUORUM, writes EACH")["drawback"], snapshot("or one region down"))
 
 
@@ -138,7 +138,9 @@ def test_a_level_has_its_weighted_latency_stale_reads_copies_and_served_keys():
     plan = Plan.of(**tables, consistency="LOCAL_ONE")
     answer = plan.consistency()
     peak = Model(plan.design, plan.workload).under(30_000)
-    assert answer.today.wait == pytest.approx(0.7 * peak.reads.quantile(0.99) + 0.3 * peak.writes.quantile(0.99))
+    assert answer._analysis.current.wait == pytest.approx(
+        0.7 * peak.reads.quantile(0.99) + 0.3 * peak.writes.quantile(0.99)
+    )
     assert row(answer, "LOCAL_ONE")["stale_reads_percent"] == pytest.approx(100 * peak.stale_reads(0.001))
     assert [row(answer, name)["replicas_of_a_new_write"] for name in ("LOCAL_ONE", "LOCAL_QUORUM")] == [1, 2]
     all_replicas = next(choice for choice in answer.choices if choice.name.startswith("reads ALL"))

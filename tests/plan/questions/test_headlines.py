@@ -119,12 +119,12 @@ def test_the_chart_of_an_observed_cache_shows_the_sizes_of_its_rule_and_its_tabl
 @pytest.mark.weekly(unless=["cockroachdb"])
 @pytest.mark.parametrize("system", ["cassandra", "mongodb", "cockroachdb"])
 def test_a_busy_cpu_does_not_take_over_other_questions(system):
-    plan = store(system, rate=60_000, alpha=0.5).with_values({"targets.utilisation": 0.7})
+    plan = store(system, rate=60_000, alpha=0.5).replace(**{"targets.utilisation": 0.7})
     assert not plan.evaluate().holds
-    assert "3 replicas" in plan.ask("replication-factor").decision.partition(":")[0]
-    assert "hit ratio of" in plan.ask("hit-rate").decision
+    assert "3 replicas" in plan._ask("replication-factor").decision.partition(":")[0]
+    assert "hit ratio of" in plan._ask("hit-rate").decision
     for name in ("hit-rate", "quorum-latency", "data-loss"):
-        assert "Fix:" not in plan.ask(name).full_text()
+        assert "Fix:" not in plan._ask(name).full_text()
 
 
 def test_a_plan_without_a_target_learns_which_factor_a_typical_one_takes():
@@ -137,8 +137,8 @@ def test_the_headline_on_consistency_has_the_latencies_of_two_levels():
     answer = store().consistency()
     assert starts_with(answer.decision, snapshot("Keep the consistency level"))
     fastest = min(answer.choices, key=lambda choice: choice.wait)
-    for choice in (answer.today, fastest):
-        label = "today" if choice is answer.today else f'with "{choice.name}"'
+    for choice in (answer._analysis.current, fastest):
+        label = "today" if choice is answer._analysis.current else f'with "{choice.name}"'
         assert f"{' and '.join(map(format_time, choice.p99))} {label}" in answer.decision
 
 
@@ -154,7 +154,7 @@ def test_the_headline_on_data_loss_leads_with_a_figure_that_the_assumed_mistakes
 def test_a_single_replica_is_not_copied_again_and_a_resized_row_names_its_nodes():
     answer = store(replicas=1, rate=40_000).data_loss()
     assert "re-replication" not in answer.full_text()
-    assert (nodes := answer.measures["2 replicas"].nodes) > 6
+    assert (nodes := answer._analysis.measures["2 replicas"].nodes) > 6
     assert f"2 replicas on {nodes} nodes" in answer.decision
     assert f"2 replicas on {nodes} nodes" in answer.table.to_frame()["design"].tolist()
     assert "2 replicas" in answer.to_frame()["with"].tolist()
@@ -165,7 +165,7 @@ def test_a_single_replica_is_not_copied_again_and_a_resized_row_names_its_nodes(
 
 @pytest.mark.slow
 def test_a_forecast_names_its_last_step_and_draws_the_size_that_is_already_too_small():
-    answer = store(rate=22_000, growth=1.0).with_values({"targets.utilisation": 0.7}).forecast()
+    answer = store(rate=22_000, growth=1.0).replace(**{"targets.utilisation": 0.7}).forecast()
     assert answer.steps["months"].iloc[0] == 0
     assert f"reach {answer.steps['nodes'].iloc[-1]} nodes" in answer.decision
     (today,) = (line for line in answer.plot().lines if line.get_label() == "capacity today (6 nodes)")

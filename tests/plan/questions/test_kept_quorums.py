@@ -13,5 +13,5 @@ def test_the_downtime_is_named_only_if_it_decides_that_no_quorum_is_enough(quest
     """The plan has 99.992% by default. It misses 99.99% with more downtime, and meets 99.995% with less."""
     plan = read_plan(ROOT / "notebooks" / "baskets.toml")
     assert plan.evaluate().to_dict()["estimates"]
-    assert not plan.ask(question).to_dict()["estimates"]
-    assert plan.replace(availability="99.995%").ask(question).to_dict()["estimates"]
+    assert not plan._ask(question).to_dict()["estimates"]
+    assert plan.replace(availability="99.995%")._ask(question).to_dict()["estimates"]

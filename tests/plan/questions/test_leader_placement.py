@@ -43,8 +43,8 @@ def test_the_best_region_agrees_with_the_placement_search(clients):
     answer = plan(clients).leader_placement()
     asking = {region: share for region, share in clients.items() if share}
     found = place_replicas(RoundTrips(TRIPS, within=0.0), 3, asking, list(CLIENTS))
-    assert answer.ranked[0].region == found.leader
-    assert answer.ranked[0].mean(0.0) == pytest.approx(found.value, abs=2e-4)
+    assert answer._analysis.ranked[0].region == found.leader
+    assert answer._analysis.ranked[0].mean(0.0) == pytest.approx(found.value, abs=2e-4)
 
 
 @pytest.mark.slow
@@ -52,18 +52,20 @@ def test_listing_a_region_first_moves_the_leader_there():
     trips = [{"between": list(pair), "seconds": trip} for pair, trip in TRIPS.items()]
     cluster = {"nodes": 9, "regions": ["eu", "us", "asia"], "round_trips": trips, "capacity": 10_000}
     moved = plan(cluster=cluster)
-    assert (moved.leader_placement().best.region, moved.leader_placement().change) == ("eu", {})
+    assert (moved.leader_placement()._analysis.best.region, moved.leader_placement().change) == ("eu", {})
     state = next(iter(moved.evaluate()._decision.states.values()))
-    assert float(state.writes.quantile(0.5)) == pytest.approx(plan().leader_placement().best.seconds["eu"][1], abs=1e-4)
+    assert float(state.writes.quantile(0.5)) == pytest.approx(
+        plan().leader_placement()._analysis.best.seconds["eu"][1], abs=1e-4
+    )
 
 
 @pytest.mark.slow
 def test_a_region_that_would_miss_a_target_is_not_recommended():
     """With the leader in Asia, its nearest other replica is 160 ms away."""
     clients = {"us": 0.1, "eu": 0.1, "asia": 0.8}
-    assert plan(clients).leader_placement().best.region == "asia"
+    assert plan(clients).leader_placement()._analysis.best.region == "asia"
     kept = plan(clients, targets={"write_p99": "100 ms"}).leader_placement()
-    assert kept.best.region != "asia"
+    assert kept._analysis.best.region != "asia"
 
 
 def test_a_leader_in_a_region_that_is_too_small_is_no_alternative():
@@ -72,7 +74,7 @@ def test_a_leader_in_a_region_that_is_too_small_is_no_alternative():
     cluster = {"regions": {"us": 9, "eu": 3, "asia": 3}, "round_trips": trips, "capacity": 10_000}
     work = {"rate": 60_000, "read_fraction": 0.8, "objects": 10_000, "alpha": 0, "regions": CLIENTS}
     answer = plan(cluster=cluster, workload=work).leader_placement()
-    assert (answer.best.region, answer.change) == ("us", {})
+    assert (answer._analysis.best.region, answer.change) == ("us", {})
     assert answer.reasons[-1].endswith("most requests fail.")
     assert says(plan().quorum_systems().decision, snapshot("A leader orders the writes"))
 
@@ -82,7 +84,7 @@ def test_a_leader_in_a_region_that_is_too_small_is_no_alternative():
 )
 def test_the_mean_latency_is_weighted_by_clients_and_by_reads_and_writes(clients, to_eu, to_us):
     """A read goes to the leader. A write takes 68 ms more, with the leader in either region."""
-    answer = plan().with_values({"workload.read_fraction": 0.8, "workload.regions": clients}).leader_placement()
+    answer = plan().replace(**{"workload.read_fraction": 0.8, "workload.regions": clients}).leader_placement()
     assert (answer.region, answer.region_now) == ("eu", "us")
     assert (1e3 * answer.mean_p50, 1e3 * answer.mean_p50_now) == pytest.approx((to_eu + 13.6, to_us + 13.6), abs=0.2)
     assert says(answer.decision, snapshot("from {} ms to {} ms"), round(to_us + 13.6), round(to_eu + 13.6))
@@ -91,4 +93,4 @@ def test_the_mean_latency_is_weighted_by_clients_and_by_reads_and_writes(clients
 
 def test_a_leader_does_not_move_for_a_gain_of_one_percent():
     answer = plan({"us": 0.493, "eu": 0.507, "asia": 0}).leader_placement()
-    assert (answer.ranked[0].region, answer.region) == ("eu", "us")
+    assert (answer._analysis.ranked[0].region, answer.region) == ("eu", "us")

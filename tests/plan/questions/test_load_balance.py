@@ -24,8 +24,8 @@ def a_ring(**changes):
 def test_partition_utilisation_is_measured_in_capacity_units():
     # 9,600 writes/s of 3 KB are 28,800 units, and 31 partitions allow 1,000 each
     answer = read_plan(PLANS / "dynamodb.toml").load_balance()
-    assert answer.numbers["mean_utilisation"] == pytest.approx(28_800 / 31_000, rel=1e-3)
-    assert answer.numbers["busiest_utilisation"] == answer.peak.utilisation.median
+    assert answer._numbers["mean_utilisation"] == pytest.approx(28_800 / 31_000, rel=1e-3)
+    assert answer._numbers["busiest_utilisation"] == answer._analysis.peak.utilisation.median
     assert answer.unit == "partition"
 
 
@@ -33,29 +33,29 @@ def test_primaries_share_the_requests_and_replicas_take_no_reads():
     # 120,000 requests/s on three primaries, which do 100,000 operations/s each
     answer = read_plan(PLANS / "redis.toml").load_balance()
     assert len(answer.busy) == 3
-    assert answer.numbers["mean_utilisation"] == pytest.approx(0.4, rel=2e-3)
+    assert answer._numbers["mean_utilisation"] == pytest.approx(0.4, rel=2e-3)
 
 
 def test_the_imbalance_of_random_tokens_matches_the_closed_form():
     ring = {"allocation": "random", "num_tokens": 8, "replicas": 1}
     answer = a_ring(cluster={"nodes": 12, "capacity": 10_000}, placement=ring).load_balance()
-    assert answer.numbers["fullest_to_mean"] == pytest.approx(peak_to_mean_quantile(0.5, 12, 8), rel=0.1)
+    assert answer._numbers["fullest_to_mean"] == pytest.approx(peak_to_mean_quantile(0.5, 12, 8), rel=0.1)
 
 
 def test_the_recommended_tokens_give_the_reported_utilisation():
     answer = a_ring(placement={"allocation": "random", "num_tokens": 4}).load_balance()
-    assert answer.numbers["better_tokens"] == "16 allocated tokens"
+    assert answer._numbers["better_tokens"] == "16 allocated tokens"
     better = answer.plan.replace(**answer.change).load_balance()
-    assert better.numbers["busiest_utilisation"] == pytest.approx(
-        answer.tokens.busiest["16 allocated tokens"], rel=0.02
+    assert better._numbers["busiest_utilisation"] == pytest.approx(
+        answer._tokens.busiest["16 allocated tokens"], rel=0.02
     )
-    assert better.numbers["better_tokens"] is None
+    assert better._numbers["better_tokens"] is None
 
 
 def test_without_popular_keys_the_load_is_even():
     answer = a_ring().load_balance()
     assert starts_with(answer.decision, snapshot("The load is even"))
-    np.testing.assert_allclose(answer.busy, answer.busy_if_alike, rtol=1e-3)
+    np.testing.assert_allclose(answer.busy, answer._analysis.utilisations_with_uniform_keys, rtol=1e-3)
 
 
 def test_an_imported_ring_uses_its_actual_tokens(tmp_path):
@@ -65,7 +65,7 @@ def test_an_imported_ring_uses_its_actual_tokens(tmp_path):
     listed.write_text("Datacenter: dc1\n" + "\n".join(lines) + "\n", "utf-8")
     plan = a_ring(cluster={"from": str(listed), "capacity": 10_000}, placement={"replicas": 1})
     # from the last token to the first is half of the ring, which is 1.5 times a third
-    assert plan.load_balance().numbers["fullest_to_mean"] == pytest.approx(1.5)
+    assert plan.load_balance()._numbers["fullest_to_mean"] == pytest.approx(1.5)
 
 
 def test_there_is_nothing_to_balance_where_every_node_holds_all_keys():
@@ -88,7 +88,9 @@ def test_hot_keys_raise_their_own_nodes_above_the_rest():
     assert frame["node"].tolist() == ["busiest", "second busiest", "median", "least busy"]
     assert frame["utilisation_percent"].tolist() == pytest.approx([65, 35, 20, 20], rel=0.005)
     assert frame["if_all_keys_were_equally_popular_percent"].tolist() == pytest.approx([25] * 4, rel=0.005)
-    assert (answer.over, answer.mean_utilisation, answer.fullest_to_mean) == pytest.approx((1.6, 0.25, 1), rel=0.005)
+    assert (answer._analysis.excess, answer.mean_utilisation, answer.fullest_to_mean) == pytest.approx(
+        (1.6, 0.25, 1), rel=0.005
+    )
     assert answer._gist.choice == "hot keys"
 
 
@@ -115,17 +117,17 @@ def test_few_equally_popular_keys_are_uneven_by_chance():
 def test_sixteen_times_the_points_are_compared():
     ring = {"scheme": "ring", "vnodes": 8, "replicas": 1}
     answer = a_ring(system="custom", cluster={"nodes": 12, "capacity": 10_000}, placement=ring).load_balance()
-    frame = answer.tokens.to_frame()
+    frame = answer._tokens.to_frame()
     ratios = np.array([peak_to_mean_quantile(0.5, 12, points) for points in (8, 128)])
     assert frame["fullest_node_to_mean"].tolist() == pytest.approx(ratios, rel=0.1)
     assert frame["busiest_node_percent"].tolist() == pytest.approx(200 / 12 * ratios, rel=0.05)
-    assert a_ring().load_balance().tokens.ways["256 random tokens"]["num_tokens"] == 256
+    assert a_ring().load_balance()._tokens.ways["256 random tokens"]["num_tokens"] == 256
 
 
 def test_a_ring_with_many_tokens_is_compared_with_fewer():
     """Sixteen times ScyllaDB's 256 tokens exceed the limit of 1,536."""
     answer = Plan.of(system="scylladb", workload={"rate": 900}, cluster={"nodes": 4, "capacity": 5000}).load_balance()
-    assert list(answer.tokens.ways) == ["256 random tokens", "16 random tokens"]
+    assert list(answer._tokens.ways) == ["256 random tokens", "16 random tokens"]
 
 
 @pytest.mark.parametrize("read_fraction", [0, 0.9])

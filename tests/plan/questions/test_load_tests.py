@@ -28,18 +28,18 @@ def cluster(growth=0.0, **more):
 
 @pytest.mark.weekly
 def test_the_fit_recovers_the_capacity_of_a_simulated_node():
-    numbers = cluster().load_tests(str(LOG)).numbers
+    numbers = cluster().load_tests(str(LOG))._numbers
     assert numbers["capacity"] == pytest.approx(CAPACITY, rel=0.05)
     assert numbers["capacity_low"] < numbers["capacity"] < numbers["capacity_high"]
-    assert cluster().load_tests(str(LOG), tested=2).numbers["capacity"] == pytest.approx(CAPACITY / 2, rel=0.05)
+    assert cluster().load_tests(str(LOG), tested=2)._numbers["capacity"] == pytest.approx(CAPACITY / 2, rel=0.05)
 
 
 def test_the_node_count_matches_a_hand_calculation():
     """100,000 reads/s in a year at half of the capacity of each node, in zones of equal size."""
     answer = cluster(growth=1.0).load_tests(str(LOG))
-    needed = 100_000 / 0.5 / answer.numbers["capacity"]
-    assert answer.numbers["nodes"] == -(-needed // 3) * 3
-    assert answer.change["cluster.nodes"] == answer.numbers["nodes"]
+    needed = 100_000 / 0.5 / answer._numbers["capacity"]
+    assert answer._numbers["nodes"] == -(-needed // 3) * 3
+    assert answer.change["cluster.nodes"] == answer._numbers["nodes"]
     assert answer.plan.replace(**answer.change).evaluate().holds
 
 
@@ -47,9 +47,9 @@ def test_the_node_count_matches_a_hand_calculation():
 def test_the_verdict_is_that_of_the_plan_with_the_measured_node():
     plan = read_plan(ROOT / "tests/data/starter/orders.toml")
     answer = plan.load_tests(str(LOG))
-    changed = plan.with_values({"cluster.capacity": answer.numbers["capacity"], **latencies(answer)})
+    changed = plan.replace(**{"cluster.capacity": answer._numbers["capacity"], **latencies(answer)})
     assert changed.evaluate()._finding == answer.reasons[1]
-    assert advised_change(changed.evaluate()) == {"cluster.nodes": answer.numbers["nodes"]}
+    assert advised_change(changed.evaluate()) == {"cluster.nodes": answer._numbers["nodes"]}
 
 
 def latencies(answer):
@@ -59,7 +59,7 @@ def latencies(answer):
 def test_the_next_test_reproduces_the_load_of_the_busiest_node():
     """50,000 reads/s on 12 nodes."""
     answer = cluster().load_tests(tested=3)
-    assert answer.numbers["next_test_per_s"] == pytest.approx(3 * 50_000 / 12, rel=0.02)
+    assert answer._numbers["next_test_per_s"] == pytest.approx(3 * 50_000 / 12, rel=0.02)
     share = float(answer.reasons[1].rpartition(" ")[2].rstrip("`."))
     assert max(moment.rate for moment in LoadTest(cluster(), share).moments) == pytest.approx(12_500, rel=0.02)
 

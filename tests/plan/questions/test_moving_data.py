@@ -39,8 +39,8 @@ def a_store(**changes):
 def test_a_shard_is_copied_as_a_whole():
     # 5 million keys of 880 + 120 B in three shards, 25 MB/s: a third is copied again; a fourth shard gets a quarter
     answer = read_plan(PLANS / "redis.toml").moving_data()
-    numbers = answer.numbers
-    assert answer.growth.seconds == pytest.approx([5e9 / 25e6 / parts for parts in (12, 12, 12, 4)])
+    numbers = answer._numbers
+    assert answer._analysis.growth.seconds == pytest.approx([5e9 / 25e6 / parts for parts in (12, 12, 12, 4)])
     assert answer.to_frame().iloc[1].tolist()[1:] == pytest.approx([2 * 5e9 / 4 / 2**30, 50 / 60, 4])
     assert numbers["failure_seconds"] == pytest.approx(5e9 / 3 / 25e6)
     assert numbers["growth_seconds"] == pytest.approx(5e9 / 4 / 25e6)
@@ -53,16 +53,16 @@ def test_with_random_tokens_the_fullest_disk_is_that_of_the_verdict(nodes, token
         cluster={"nodes": nodes, "zones": 3, "capacity": 10_000, "disk": 1e12},
         placement={"num_tokens": tokens, "allocation": "random"},
     )
-    assert plan.moving_data().disk_now == pytest.approx(plan.evaluate().model.disk_use, rel=0.03)
+    assert plan.moving_data()._analysis.disk_now == pytest.approx(plan.evaluate().model.disk_use, rel=0.03)
 
 
 @pytest.mark.weekly
 def test_the_data_of_a_failed_node_is_spread_over_its_zone():
     answer = a_store().moving_data()
     # 1 TB in each zone, on four nodes: 250 GB on disks of 400 GB, then 333 GB
-    assert answer.numbers["fullest_disk"] == pytest.approx(0.625, rel=0.01)
-    assert answer.numbers["fullest_disk_after_a_failure"] == pytest.approx(1 / 3 / 0.4, rel=0.01)
-    assert answer.numbers["failure_seconds"] == pytest.approx(1e12 / 4 / 3 / 100e6, rel=0.02)
+    assert answer._numbers["fullest_disk"] == pytest.approx(0.625, rel=0.01)
+    assert answer._numbers["fullest_disk_after_a_failure"] == pytest.approx(1 / 3 / 0.4, rel=0.01)
+    assert answer._numbers["failure_seconds"] == pytest.approx(1e12 / 4 / 3 / 100e6, rel=0.02)
     assert answer.change == {}
 
 
@@ -70,7 +70,7 @@ def test_the_data_of_a_failed_node_is_spread_over_its_zone():
 def test_bootstrap_time_is_limited_by_the_new_node():
     # the fifth node of a zone gets a fifth of its terabyte, at half of the plan's bandwidth
     answer = a_store().moving_data(bandwidth=50e6)
-    assert answer.numbers["growth_seconds"] == pytest.approx(1e12 / 5 / 50e6, rel=0.02)
+    assert answer._numbers["growth_seconds"] == pytest.approx(1e12 / 5 / 50e6, rel=0.02)
 
 
 @pytest.mark.weekly
@@ -78,17 +78,17 @@ def test_nodes_are_added_if_disks_cannot_absorb_a_failure():
     cluster = {"nodes": 12, "zones": 3, "capacity": 10_000, "disk": 3e11}
     placement = {"scheme": "rendezvous", "replicas": 3, "rebuilds": True}
     answer = a_store(cluster=cluster, placement=placement).moving_data()
-    assert answer.numbers["fullest_disk"] < 1 < answer.numbers["fullest_disk_after_a_failure"]
+    assert answer._numbers["fullest_disk"] < 1 < answer._numbers["fullest_disk_after_a_failure"]
     larger = answer.plan.replace(**answer.change)
     assert larger.evaluate().holds
-    assert larger.moving_data().numbers["fullest_disk_after_a_failure"] <= 1
+    assert larger.moving_data()._numbers["fullest_disk_after_a_failure"] <= 1
 
 
 @pytest.mark.weekly
 def test_durations_are_per_terabyte_if_the_data_size_is_unknown():
     answer = a_store(workload={"rate": 20_000, "objects": 10**9}).moving_data()
-    assert answer.numbers["data_bytes"] is None
-    assert answer.numbers["growth_seconds"] == pytest.approx(1e12 / 5 / 100e6, rel=0.02)
+    assert answer._numbers["data_bytes"] is None
+    assert answer._numbers["growth_seconds"] == pytest.approx(1e12 / 5 / 100e6, rel=0.02)
     assert says(answer.reasons[-1], snapshot("assume {} TB of data"), 1)
 
 
@@ -108,15 +108,15 @@ def test_a_node_is_replaced_if_no_other_can_hold_its_replicas(nodes, zones, repl
     cluster = {"nodes": nodes, "zones": zones, "capacity": 10_000, "rebalance_bandwidth": 100e6}
     for scheme in ("rendezvous", "table"):
         answer = a_store(cluster=cluster, placement={"scheme": scheme, "replicas": replicas}).moving_data()
-        assert answer.numbers["failure_seconds"] == pytest.approx(1e4)
-        assert answer.disks is None
+        assert answer._numbers["failure_seconds"] == pytest.approx(1e4)
+        assert answer._analysis.disks is None
 
 
 def test_table_placement_uses_the_replica_count_of_the_plan():
     """Of two nodes with one copy of 1 TB, each gives a sixth of it to a third node."""
     cluster = {"nodes": 2, "capacity": 10_000, "rebalance_bandwidth": 100e6}
     answer = a_store(cluster=cluster, placement={"scheme": "table", "replicas": 1}).moving_data()
-    assert answer.growth.moved == pytest.approx(1e12 / 3, rel=0.01)
+    assert answer._analysis.growth.moved == pytest.approx(1e12 / 3, rel=0.01)
 
 
 @pytest.mark.slow
@@ -142,27 +142,29 @@ def even_ring(tmp_path):
 
 def test_two_successors_each_take_a_range_of_a_failed_node(even_ring):
     answer = even_ring.moving_data(bandwidth=50e6)
-    assert (answer.data_bytes, answer.failure.moved, answer.failure_seconds) == pytest.approx((1e12, 4e11, 4000))
+    assert (answer.data_bytes, answer._analysis.failure.moved, answer.failure_seconds) == pytest.approx(
+        (1e12, 4e11, 4000)
+    )
     assert (answer.fullest_disk, answer.fullest_disk_after_a_failure) == pytest.approx((0.5, 0.75))
     assert answer.disks_may_fill == pytest.approx(0.9 / 1.5)
-    assert answer.part("disks").to_frame().iloc[0].tolist()[1:] == pytest.approx([50, 75])
+    assert answer._part("disks").to_frame().iloc[0].tolist()[1:] == pytest.approx([50, 75])
     assert answer._gist.choice is False
-    without_disks = even_ring.with_values({"cluster.disk": None, "targets.disk": None}).moving_data()
-    assert without_disks.part("disks").to_frame().iloc[0].tolist()[1:] == pytest.approx([100, 150])
+    without_disks = even_ring.replace(**{"cluster.disk": None, "targets.disk": None}).moving_data()
+    assert without_disks._part("disks").to_frame().iloc[0].tolist()[1:] == pytest.approx([100, 150])
 
 
 def test_a_new_node_takes_its_share_of_all_copies_in_the_fullest_region():
     trips = [{"between": ["a", "b"], "seconds": 0.03}]
     cluster = {"regions": {"a": 9, "b": 4}, "round_trips": trips, "capacity": 10_000}
     answer = a_store(cluster=cluster, placement={"scheme": "table", "replicas": {"a": 3, "b": 2}}).moving_data(50e6)
-    assert (answer.growth.moved, answer.growth.longest) == pytest.approx((2e12 / 5, 8000), rel=0.01)
+    assert (answer._analysis.growth.moved, answer._analysis.growth.longest) == pytest.approx((2e12 / 5, 8000), rel=0.01)
 
 
 def test_a_store_that_rebuilds_gets_the_nodes_that_have_room_for_it():
     """Two copies of 1 TB fit into 60% of seven disks of 500 GB, and one more node may fail."""
     cluster = {"nodes": 5, "capacity": 10_000, "disk": "500 GB"}
     answer = a_store(cluster=cluster, placement={"replicas": 2, "rebuilds": True}, targets={"disk": 0.6}).moving_data()
-    assert (answer.disk_now, answer.disk_after) == pytest.approx((0.8, 1), rel=0.01)
+    assert (answer._analysis.disk_now, answer._analysis.disk_after) == pytest.approx((0.8, 1), rel=0.01)
     assert answer.change == {"cluster.nodes": 8}
 
 
@@ -190,7 +192,7 @@ def test_the_shards_of_a_search_node_are_rebuilt_in_parallel(placement, lost, mo
         placement=placement,
     )
     answer = plan.moving_data()
-    assert answer.failure_seconds == pytest.approx(answer.failure.moved * most_copied / lost / 25e6)
+    assert answer.failure_seconds == pytest.approx(answer._analysis.failure.moved * most_copied / lost / 25e6)
 
 
 def a_ring(system="cassandra", data="86.4 MiB", **cluster):
@@ -200,7 +202,7 @@ def a_ring(system="cassandra", data="86.4 MiB", **cluster):
 
 def test_only_the_rack_of_a_joining_cassandra_node_sends():
     """On a real cluster, two nodes sent 28.8 MiB in 60 s."""
-    growth = a_ring().growth
+    growth = a_ring()._analysis.growth
     assert growth.moved == pytest.approx(28.8 * 2**20, rel=0.05)
     assert growth.longest == pytest.approx(60, rel=0.1)
     assert (growth.seconds > 0).sum() == 3
@@ -208,22 +210,22 @@ def test_only_the_rack_of_a_joining_cassandra_node_sends():
 
 def test_all_nodes_of_a_single_rack_send_to_a_joining_node():
     answer = a_ring(data="30 TB", nodes=10, zones=1, rebalance_bandwidth="25 MB/s")
-    assert 9 * 3600 < answer.growth.longest < 12 * 3600
+    assert 9 * 3600 < answer._analysis.growth.longest < 12 * 3600
 
 
 @pytest.mark.parametrize(("nodes", "senders"), [(3, 2), (6, 4), (12, 8)])
 def test_the_other_racks_send_the_ranges_of_a_failed_cassandra_node(nodes, senders):
-    failure = a_ring(nodes=nodes).failure
+    failure = a_ring(nodes=nodes)._analysis.failure
     assert failure.longest == pytest.approx(failure.moved / (senders * 0.25 * 2**20))
 
 
 def test_the_network_limits_what_a_cassandra_node_receives():
-    growth = a_ring(data="3 TB", nodes=30, rebalance_bandwidth="25 MB/s", network="125 MB/s").growth
+    growth = a_ring(data="3 TB", nodes=30, rebalance_bandwidth="25 MB/s", network="125 MB/s")._analysis.growth
     assert growth.longest == pytest.approx(growth.moved / 100e6)
 
 
 def test_scylladb_also_throttles_the_receiver():
-    growth = a_ring("scylladb").growth
+    growth = a_ring("scylladb")._analysis.growth
     assert growth.longest == pytest.approx(growth.moved / (0.25 * 2**20))
 
 
@@ -279,8 +281,8 @@ def rebuilding(zone_sizes, system="cockroachdb", **placement):
 def test_a_rebuild_in_shared_zones_lasts_until_the_largest_gain_is_copied(zone_sizes, replicas, lost, gain):
     for sizes in (zone_sizes, zone_sizes[::-1]):
         answer = rebuilding(sizes, replicas=replicas)
-        copied = answer.failure.seconds * answer.bandwidth / answer.data
-        assert answer.failure.moved == pytest.approx(lost * answer.data)
+        copied = answer._analysis.failure.seconds * answer.bandwidth / answer._analysis.data
+        assert answer._analysis.failure.moved == pytest.approx(lost * answer._analysis.data)
         assert len(copied) == sum(sizes) - 1
         assert (copied.min(), copied.max()) == pytest.approx((lost / len(copied), gain))
 
@@ -288,8 +290,8 @@ def test_a_rebuild_in_shared_zones_lasts_until_the_largest_gain_is_copied(zone_s
 @pytest.mark.parametrize(("zone_sizes", "replicas"), [((2, 3), 4), ((2, 3, 3), 6), ((2, 1, 4), 5)])
 def test_a_copy_that_no_longer_fits_its_zone_goes_to_the_others(zone_sizes, replicas):
     answer = rebuilding(zone_sizes, replicas=replicas)
-    assert answer.disks.after.sum(axis=1) == pytest.approx(replicas * answer.data)
-    assert answer.failure.moved >= answer.disks.held.min() * (1 - 1e-9)
+    assert answer._analysis.disks.after.sum(axis=1) == pytest.approx(replicas * answer._analysis.data)
+    assert answer._analysis.failure.moved >= answer._analysis.disks.held.min() * (1 - 1e-9)
 
 
 @pytest.mark.parametrize("system", ["cockroachdb", "elasticsearch"])
@@ -299,7 +301,7 @@ def test_a_copy_that_no_longer_fits_its_zone_goes_to_the_others(zone_sizes, repl
 )
 def test_whole_shards_are_rebuilt_in_the_zones_that_may_take_them(system, zone_sizes, replicas, partitions, gain):
     answer = rebuilding(zone_sizes, system, replicas=replicas, partitions=partitions)
-    assert answer.failure.longest == pytest.approx(gain * answer.data / answer.bandwidth)
+    assert answer._analysis.failure.longest == pytest.approx(gain * answer._analysis.data / answer.bandwidth)
 
 
 @pytest.mark.parametrize(
@@ -316,8 +318,8 @@ def test_the_zones_decide_which_search_nodes_receive_shards(
 ):
     for sizes in (zone_sizes, zone_sizes[::-1]):
         answer = rebuilding(sizes, "elasticsearch", replicas=replicas, partitions=30)
-        shard_bytes = answer.data / 30
-        assert answer.failure.moved == pytest.approx(lost_shards * shard_bytes)
+        shard_bytes = answer._analysis.data / 30
+        assert answer._analysis.failure.moved == pytest.approx(lost_shards * shard_bytes)
         assert answer.failure_seconds == pytest.approx(most_received * shard_bytes / answer.bandwidth)
         assert answer.to_frame()["nodes_that_copy"][0] == copying_nodes
 
@@ -326,8 +328,8 @@ def test_the_zones_decide_which_search_nodes_receive_shards(
 def test_a_node_with_every_shard_receives_none(system):
     """Both nodes of the small zone have every shard, and the three others lack a third of them."""
     answer, mirrored = (rebuilding(sizes, system, replicas=4, partitions=30) for sizes in ((2, 3), (3, 2)))
-    assert answer.failure_seconds == pytest.approx(answer.data / 3 / answer.bandwidth)
-    assert mirrored.failure.seconds == pytest.approx(answer.failure.seconds)
+    assert answer.failure_seconds == pytest.approx(answer._analysis.data / 3 / answer.bandwidth)
+    assert mirrored._analysis.failure.seconds == pytest.approx(answer._analysis.failure.seconds)
 
 
 ONE_INDEX = {"data": "50 GB"}
@@ -352,9 +354,9 @@ def test_assumed_shards_are_copied_whole(workload, written_nodes, nodes, replica
         cluster={"nodes": written_nodes, "zones": 3, "capacity": 10_000},
         placement={"replicas": replicas},
     )
-    answer = plan.with_values({"cluster.nodes": nodes}).moving_data()
-    assert answer.failure.moved == pytest.approx(lost * answer.data)
-    assert answer.failure_seconds == pytest.approx(most_copied * answer.data / answer.bandwidth)
+    answer = plan.replace(**{"cluster.nodes": nodes}).moving_data()
+    assert answer._analysis.failure.moved == pytest.approx(lost * answer._analysis.data)
+    assert answer.failure_seconds == pytest.approx(most_copied * answer._analysis.data / answer.bandwidth)
 
 
 def test_a_node_is_replaced_if_its_region_has_no_other_node_without_the_data():
@@ -365,7 +367,7 @@ def test_a_node_is_replaced_if_its_region_has_no_other_node_without_the_data():
         cluster={"nodes": 6, "zones": 3, "capacity": 10_000, "regions": ["a", "b"], "round_trips": round_trips},
         placement={"replicas": {"a": 3, "b": 2}},
     ).moving_data()
-    assert answer.failure_seconds == pytest.approx(answer.data / answer.bandwidth)
+    assert answer.failure_seconds == pytest.approx(answer._analysis.data / answer.bandwidth)
 
 
 def test_the_disk_of_a_node_with_all_the_data_does_not_rise():
@@ -388,22 +390,24 @@ def index_plan(zone_sizes, data, **placement):
 def test_each_shard_of_a_node_in_a_small_zone_finds_its_own_receiver(zone_sizes, data, shards, most_sent):
     for stated in ({}, {"partitions": shards}):
         answer = index_plan(zone_sizes, data, replicas=len(zone_sizes), **stated).moving_data()
-        shard_seconds = answer.data / shards / answer.bandwidth
-        assert answer.failure.seconds.min() == pytest.approx(shard_seconds)
+        shard_seconds = answer._analysis.data / shards / answer.bandwidth
+        assert answer._analysis.failure.seconds.min() == pytest.approx(shard_seconds)
         assert answer.failure_seconds == pytest.approx(most_sent * shard_seconds)
 
 
 def test_the_slowest_rebuild_need_not_be_that_of_the_fullest_node():
     """The only node of a zone has all five assumed shards. Another has three, which only its neighbour may take."""
     answer = index_plan((2, 2, 1), "50 GB", replicas=3).moving_data()
-    assert answer.failure.moved == pytest.approx(3 / 5 * answer.data)
+    assert answer._analysis.failure.moved == pytest.approx(3 / 5 * answer._analysis.data)
 
 
 @pytest.mark.parametrize("zone_sizes", [(5, 4), (3, 2), (5, 4, 4), (3, 2, 2)])
 @pytest.mark.parametrize("terabytes", [1, 1.1, 3.1])
 def test_the_nodes_of_a_small_zone_share_its_copy_to_within_a_shard(zone_sizes, terabytes):
     answer = index_plan(zone_sizes, f"{terabytes} TB", replicas=len(zone_sizes)).moving_data()
-    excess_bytes = answer.plan.design.tables.held.max() * answer.data - answer.data / min(zone_sizes)
+    excess_bytes = answer.plan.design.tables.held.max() * answer._analysis.data - answer._analysis.data / min(
+        zone_sizes
+    )
     assert -1 < excess_bytes < 50e9
     assert "would stay at" not in answer.decision
 

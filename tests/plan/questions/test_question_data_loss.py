@@ -29,9 +29,9 @@ def test_losses_from_node_failures_match_a_hand_calculation():
     """In 3 pairs either node fails 0.1 times a year, and the other one within the day that its copy takes."""
     found = cluster().data_loss(mistakes=0, outages=0)
     pairs = 3 * 2 * 0.1 * (0.1 * 24 * hours / years)
-    assert found.numbers["losses_per_year"] == pytest.approx(pairs, rel=0.01)
+    assert found._numbers["losses_per_year"] == pytest.approx(pairs, rel=0.01)
     assert (found.main_cause, found.replica_sets) == ("disks, one by one", 3)
-    assert found.measures["repair in half the time"].loss.total == pytest.approx(pairs / 2, rel=0.01)
+    assert found._analysis.measures["repair in half the time"].loss.total == pytest.approx(pairs / 2, rel=0.01)
 
 
 def test_losses_from_outages_match_a_hand_calculation():
@@ -44,14 +44,14 @@ def test_losses_from_outages_match_a_hand_calculation():
 
 def test_a_power_cut_empties_memory_in_one_zone():
     one = cluster().data_loss(mistakes=0, outages=0.5)
-    assert one.numbers["losses_per_year"] == pytest.approx(0.5, rel=0.01)
+    assert one._numbers["losses_per_year"] == pytest.approx(0.5, rel=0.01)
     assert "power failure" in one.reasons[0]
-    spread = cluster().with_values({"cluster.zones": 2}).data_loss(mistakes=0, outages=0.5)
-    assert spread.numbers["losses_per_year"] < 0.01
+    spread = cluster().replace(**{"cluster.zones": 2}).data_loss(mistakes=0, outages=0.5)
+    assert spread._numbers["losses_per_year"] < 0.01
 
 
 def test_with_backups_only_failed_restores_lose_data():
-    found = cluster().data_loss(mistakes=0.2, restore_fails=0.25).numbers
+    found = cluster().data_loss(mistakes=0.2, restore_fails=0.25)._numbers
     assert found["best_measure"] == "a backup"
     assert found["losses_per_year_with_it"] == pytest.approx(0.25 * found["losses_per_year"])
 
@@ -60,7 +60,7 @@ def test_backups_are_not_recommended_if_restores_always_fail():
     found = cluster().data_loss(mistakes=0, outages=0, restore_fails=1)
     assert found.change["placement.replicas"] == 3
     nothing = cluster().data_loss(restore_fails=1)
-    assert ("No measure clearly lowers" in nothing.decision) == (not nothing.ranked)
+    assert ("No measure clearly lowers" in nothing.decision) == (not nothing._analysis.helpful_measures)
 
 
 def test_more_replicas_come_with_their_node_count():
@@ -73,7 +73,7 @@ def test_more_replicas_come_with_their_node_count():
     assert found.change["placement.replicas"] == 4
     larger = plan.replace(**found.change)
     assert larger.evaluate().holds
-    assert not plan.with_values({"placement.replicas": 4}).evaluate().holds
+    assert not plan.replace(**{"placement.replicas": 4}).evaluate().holds
 
 
 @pytest.mark.slow(after=1)
@@ -91,7 +91,7 @@ def test_only_replica_counts_that_meet_all_targets_are_recommended(tables, enoug
     targets = {"utilisation": 0.7, "tolerate": "zone"}
     given = {"workload": {"rate": 1_000, "objects": 10**6}, "placement": {"replicas": 3}}
     plan = Plan.of(**given | tables, cluster=cluster, targets=targets)
-    holds = {more: plan.with_values({"placement.replicas": more}).evaluate().holds for more in (4, 5)}
+    holds = {more: plan.replace(**{"placement.replicas": more}).evaluate().holds for more in (4, 5)}
     assert next((more for more, fine in holds.items() if fine), None) == enough
     found = plan.data_loss(mistakes=0, outages=5, restore_fails=1)
     tried = [name for name in found.to_frame()["with"] if "replicas" in name]
@@ -106,16 +106,16 @@ def test_the_next_best_measure_reports_its_node_count():
         placement={"replicas": 3},
     )
     found = plan.data_loss(mistakes=0, outages=5, restore_fails=1e-6)
-    assert found.ranked[:2] == ["a backup", "4 replicas"]
-    nodes = found.measures["4 replicas"].nodes
+    assert found._analysis.helpful_measures[:2] == ["a backup", "4 replicas"]
+    nodes = found._analysis.measures["4 replicas"].nodes
     assert f"4 replicas on {nodes} nodes" in found.decision
-    assert plan.with_values({"placement.replicas": 4, "cluster.nodes": nodes}).evaluate().holds
-    assert not plan.with_values({"placement.replicas": 4, "cluster.nodes": nodes - 1}).evaluate().holds
+    assert plan.replace(**{"placement.replicas": 4, "cluster.nodes": nodes}).evaluate().holds
+    assert not plan.replace(**{"placement.replicas": 4, "cluster.nodes": nodes - 1}).evaluate().holds
 
 
 def test_the_help_and_the_answer_report_the_same_outage_share(monkeypatch):
     """In the answer it follows the model; the help has the same number."""
-    spread = cluster().with_values({"cluster.zones": 2})
+    spread = cluster().replace(**{"cluster.zones": 2})
     assert (
         f"the data on {format_share(OUTAGE_SHARE)} of the nodes" in describe_options(QUESTIONS["data-loss"])[1].meaning
     )
@@ -133,12 +133,12 @@ def test_does_not_apply_to_a_cache():
 
 def test_the_re_replication_time_comes_from_the_plan():
     plan = read_plan("data/every_key.toml")
-    assert plan.data_loss().repair == 1 * hours
+    assert plan.data_loss()._analysis.repair_seconds == 1 * hours
     unsaid = Plan.of(
         workload={"rate": 1_000, "objects": 10**6, "object_bytes": 10**6},
         cluster={"nodes": 10, "capacity": 15_000, "rebalance_bandwidth": 10**8},
     )
-    assert unsaid.data_loss().repair == pytest.approx(3 * 10**12 / 10 / 10**8)
+    assert unsaid.data_loss()._analysis.repair_seconds == pytest.approx(3 * 10**12 / 10 / 10**8)
     assert "rebalance_bandwidth" not in str(unsaid.data_loss())
 
 
@@ -151,10 +151,12 @@ def test_a_node_with_more_data_takes_longer_to_repair_and_loses_more():
         ).data_loss(mistakes=0, outages=0)
         for objects in (10**5, 10**7, 2 * 10**7)
     )
-    assert small.repair == pytest.approx(3e10 / 25e6)
+    assert small._analysis.repair_seconds == pytest.approx(3e10 / 25e6)
     assert "cluster.rebalance_bandwidth" in str(large)
-    assert large.repair == pytest.approx(3e12 / 25e6)
-    assert twice_as_large.now.total == pytest.approx(4 * large.now.total, rel=0.02)
+    assert large._analysis.repair_seconds == pytest.approx(3e12 / 25e6)
+    assert twice_as_large._analysis.planned_loss.total == pytest.approx(
+        4 * large._analysis.planned_loss.total, rel=0.02
+    )
 
 
 @pytest.mark.parametrize("option", [{"mistakes": -1}, {"outages": math.nan}, {"restore_fails": 1.5}])
@@ -188,7 +190,7 @@ def test_asynchronous_replication_gets_a_warning():
 def test_replicas_in_different_zones_are_lost_less_often():
     """Of 30 nodes, any 3 may hold a key, or one of 10 in each of 3 zones: 4,060 sets or 1,000."""
     for zones, sets in ((1, 4060), (3, 1000)):
-        plan = cluster("cockroachdb").with_values({"cluster.nodes": 30, "cluster.zones": zones})
+        plan = cluster("cockroachdb").replace(**{"cluster.nodes": 30, "cluster.zones": zones})
         assert plan.design.replica_sets == sets
 
 
@@ -200,12 +202,12 @@ def test_a_provider_loses_data_only_through_mistakes():
 def test_more_replicas_are_added_in_every_region_and_to_a_group_in_pairs():
     trips = [{"between": ["a", "b"], "seconds": 0.03}]
     changes = {"cluster.nodes": 12, "cluster.regions": ["a", "b"], "cluster.round_trips": trips}
-    regions = cluster("cassandra").with_values(changes | {"placement.replicas": {"a": 3, "b": 2}})
+    regions = cluster("cassandra").replace(**(changes | {"placement.replicas": {"a": 3, "b": 2}}))
     assert [design.held for design in regions.data_loss()._analysis._more_replicas()] == [
         {"a": 4, "b": 3},
         {"a": 5, "b": 4},
     ]
-    group = cluster("etcd").with_values({"cluster.nodes": 3})
+    group = cluster("etcd").replace(**{"cluster.nodes": 3})
     assert [design.replicas for design in group.data_loss()._analysis._more_replicas()] == [5, 7]
 
 
@@ -214,8 +216,8 @@ def test_writing_the_default_copying_speed_changes_no_loss(data, seconds):
     plan = Plan.of(workload={"rate": 1000} | data, cluster={"nodes": 6, "capacity": 10_000})
     default = plan.data_loss()
     stated = plan.replace(rebalance_bandwidth="25 MB/s").data_loss()
-    assert default.repair == stated.repair == pytest.approx(seconds)
-    assert default.now.per_year == stated.now.per_year
+    assert default._analysis.repair_seconds == stated._analysis.repair_seconds == pytest.approx(seconds)
+    assert default._analysis.planned_loss.per_year == stated._analysis.planned_loss.per_year
 
 
 @pytest.mark.parametrize("outages", [0, 2])

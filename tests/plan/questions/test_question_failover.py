@@ -22,14 +22,14 @@ def test_etcd_takes_as_long_as_measured():
     measured = pd.read_csv(ROOT / "data" / "etcd_failovers.csv").set_index("run")
     mean = measured.loc["3 members default timers", "leader_mean_ms"] / 1e3
     answer = read_plan(ROOT / "notebooks" / "configuration.toml").failover()
-    assert answer.numbers["takeover"] == pytest.approx(mean, rel=0.05)
+    assert answer._numbers["takeover"] == pytest.approx(mean, rel=0.05)
 
 
 @pytest.mark.slow
 def test_the_failover_time_agrees_with_the_evaluation():
     plan = read_plan(ROOT / "notebooks" / "configuration.toml")
     (found,) = [each.value for each in plan.evaluate()._numbers if each.name == "time to replace a lost primary"]
-    assert plan.failover().numbers["takeover"] == found
+    assert plan.failover()._numbers["takeover"] == found
 
 
 def test_requests_to_a_lost_primary_fail():
@@ -38,8 +38,8 @@ def test_requests_to_a_lost_primary_fail():
     node = answer.to_frame().iloc[0]
     assert node["keys_without_leader_percent"] == pytest.approx(100 / 6)
     assert node["failed_requests"] == pytest.approx(60_000 / 6 * 17)
-    assert answer.numbers["downtime_per_year"] == pytest.approx(170)
-    assert (answer.numbers["takeover"], answer.change) == (17, {})
+    assert answer._numbers["downtime_per_year"] == pytest.approx(170)
+    assert (answer._numbers["takeover"], answer.change) == (17, {})
 
 
 def test_follower_reads_continue_during_a_failover():
@@ -57,7 +57,7 @@ def test_follower_reads_continue_during_a_failover():
 def test_restarts_can_exhaust_the_error_budget():
     """400 times 17 s are 113 min, and 99.99% allows 52.6 min."""
     answer = Plan.of(**REDIS, targets={"availability": "99.99 %"}).failover(restarts=400)
-    assert answer.numbers["share_of_target"] == pytest.approx(400 * 17 / 3155.76)
+    assert answer._numbers["share_of_target"] == pytest.approx(400 * 17 / 3155.76)
     assert answer.decision.startswith("Switch over")
     assert answer._gist.choice == "over budget"
 
@@ -76,11 +76,11 @@ def test_failover_needs_a_majority():
 def test_the_recommended_timers_need_no_further_change():
     plan = read_plan(ROOT / "notebooks" / "configuration.toml")
     answer = plan.failover(pauses=0)
-    best = answer.numbers
+    best = answer._numbers
     assert list(answer.change.values()) == [best["best_heartbeat"], best["best_timeout"]]
     changed = plan.replace(**answer.change)
     assert changed.failover(pauses=0).change == {}
-    assert changed.failover().numbers["takeover"] < answer.numbers["takeover"] / 2
+    assert changed.failover()._numbers["takeover"] < answer._numbers["takeover"] / 2
 
 
 def test_does_not_apply_to_a_leaderless_store():
@@ -108,9 +108,9 @@ def test_timers_allow_for_the_distance_between_regions():
         ).failover()
         for places in ({"zones": 3}, {"regions": ["a", "b", "c"], "round_trips": trips})
     )
-    best = far.numbers
+    best = far._numbers
     assert (best["best_heartbeat"], best["best_timeout"]) == pytest.approx((0.2, 2.0))
-    later = best["takeover"] - near.numbers["takeover"]
+    later = best["takeover"] - near._numbers["takeover"]
     assert 3 * 0.19 < later < 1, "a round trip each for PreVote, for the votes and for the first write"
 
 

@@ -23,8 +23,8 @@ def with_a_hot_key(share, **cluster):
 
 def test_one_replica_of_a_hot_key_serves_all_of_its_writes_and_quorum_reads():
     answer = with_a_hot_key(0.1).hot_keys()
-    assert answer.numbers["hottest_key_rate"] == pytest.approx(3_000)
-    assert answer.numbers["hottest_key_utilisation"] == pytest.approx(3_000 / 10_000, rel=1e-3)
+    assert answer._numbers["hottest_key_rate"] == pytest.approx(3_000)
+    assert answer._numbers["hottest_key_utilisation"] == pytest.approx(3_000 / 10_000, rel=1e-3)
     assert answer.to_frame()["key"].iloc[0] == "user:1"
 
 
@@ -50,7 +50,7 @@ def test_an_item_has_the_limits_of_one_partition():
         },
     )
     answer = plan.hot_keys()
-    assert answer.numbers["hottest_key_utilisation"] == pytest.approx(1_000 * 3 / 1_000)
+    assert answer._numbers["hottest_key_utilisation"] == pytest.approx(1_000 * 3 / 1_000)
     assert answer.pieces == 3
 
 
@@ -58,10 +58,10 @@ def test_an_item_has_the_limits_of_one_partition():
 def test_the_recommended_cache_gives_the_reported_utilisation():
     plan = read_plan(PLANS / "cassandra.toml")
     answer = plan.hot_keys(cached=10)
-    assert answer.numbers["remedy"] == "a cache for the 10 hottest keys"
+    assert answer._numbers["remedy"] == "a cache for the 10 hottest keys"
     cached = plan.replace(**answer.change).evaluate()
     busiest = max(state.utilisation.median for situation, state in cached._decision.states.items() if situation.asked)
-    assert busiest == pytest.approx(answer.numbers["busiest_utilisation_with_it"], rel=1e-6)
+    assert busiest == pytest.approx(answer._numbers["busiest_utilisation_with_it"], rel=1e-6)
     assert cached.holds
 
 
@@ -94,20 +94,20 @@ def test_a_cache_keeps_the_keys_that_are_known_to_be_hot():
     assert state.loaded.profile.hot[:, :2].tolist() == [pytest.approx([0, 0]), pytest.approx([0.02, 0.005])]
     assert state.loaded.profile.total == pytest.approx(1 - 0.025)
     answer = plan.hot_keys()
-    assert answer.numbers["busiest_utilisation_with_it"] < answer.numbers["busiest_utilisation"]
+    assert answer._numbers["busiest_utilisation_with_it"] < answer._numbers["busiest_utilisation"]
     (shown,) = [each.value for each in plan.evaluate()._numbers if each.name == "hottest key"]
     assert shown == 0.04
 
 
 def test_each_hot_key_and_each_remedy_has_its_load_at_peak():
     """All three nodes hold every key. A request costs each 0.25 + 0.75 * 2 / 3 operations, or 0.5 with one read."""
-    plan = with_a_hot_key(0.4, nodes=3, capacity=50_000).with_values(
-        {"peak": 2, "read_fraction": 0.75, "workload.hot_keys": {"user:1": 0.4, "b": 0.2}, "targets.utilisation": 0.1}
+    plan = with_a_hot_key(0.4, nodes=3, capacity=50_000).replace(
+        **{"peak": 2, "read_fraction": 0.75, "workload.hot_keys": {"user:1": 0.4, "b": 0.2}, "targets.utilisation": 0.1}
     )
-    answer = plan.with_values({"system": "scylladb"}).hot_keys(cached=1)  # whose replicas take turns
+    answer = plan.replace(**{"system": "scylladb"}).hot_keys(cached=1)  # whose replicas take turns
     first, second, third = answer.to_frame().drop(columns="key").to_numpy()[:3]
     assert [*first, *second, third[-1]] == pytest.approx([24_000, 36, 4, 12_000, 18, 2, 1])
-    remedies = answer.part("remedies")
+    remedies = answer._part("remedies")
     loads = [90, 90 - 0.4 * 60, 90 - 0.6 * 60, 60]  # reads are 60 of the 90 points, and a cache has one key or both
     for column in ("busiest_percent", "5th_percentile_percent", "95th_percentile_percent"):
         assert remedies.to_frame()[column].tolist() == pytest.approx(loads, rel=1e-3)
@@ -120,5 +120,5 @@ def test_each_hot_key_and_each_remedy_has_its_load_at_peak():
 def test_a_large_hot_object_is_measured_by_the_network_that_it_needs():
     # Each replica sends a third of 3,000 objects of 50 kB per second, and reaches 80% of its bandwidth.
     changes = {"read_fraction": 1, "workload.object_bytes": 50_000, "consistency": "ONE", "system": "custom"}
-    answer = with_a_hot_key(0.1, network=200e6).with_values(changes).hot_keys()
-    assert answer.keys[0] == pytest.approx(50e6 / (0.8 * 200e6), rel=0.01)
+    answer = with_a_hot_key(0.1, network=200e6).replace(**changes).hot_keys()
+    assert answer._analysis.key_utilisations[0] == pytest.approx(50e6 / (0.8 * 200e6), rel=0.01)

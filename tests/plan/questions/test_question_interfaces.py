@@ -25,7 +25,7 @@ each_question = pytest.mark.parametrize("name", QUESTIONS)
 
 @cache
 def answer_to(name, path):
-    return shared_plan(path).ask(name)
+    return shared_plan(path)._ask(name)
 
 
 @pytest.mark.slow

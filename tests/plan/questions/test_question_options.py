@@ -50,7 +50,7 @@ def test_a_cheaper_cache_is_listed_beside_the_recommended_option():
     recommended, cache, _ = answer.options
     assert (cache.change, cache.cost, cache.disruption) == (answer.change, answer.cost, "redesign")
     assert cache.cost < recommended.cost
-    assert answer.moves == ["nodes", "cache"]
+    assert answer._moves == ["nodes", "cache"]
     assert answer.decision.startswith("The best cache")
     assert recommended.label in answer.decision
 
@@ -61,7 +61,7 @@ def test_the_headroom_has_all_moves_of_a_cluster_and_of_a_system():
         plan = shared_plan(path)
         evaluation = plan.evaluate()
         answer = plan.headroom()
-        assert (answer.options, answer.moves) == (evaluation.options, evaluation._decision.moves)
+        assert (answer.options, answer._moves) == (evaluation.options, evaluation._decision.moves)
         assert plan.tail_latency().recommended == evaluation.recommended
 
 
@@ -76,7 +76,7 @@ def test_the_answers_about_a_plan_share_the_search_of_its_verdict(monkeypatch):
     monkeypatch.setattr(decision, "find_fixes", recording)
     plan = read_plan(ORDERS)
     for name in ("headroom", "hot-keys", "moving-data"):
-        assert plan.ask(name).options
+        assert plan._ask(name).options
     assert len(choices) == 1
 
 
@@ -86,13 +86,13 @@ def test_price_alone_does_not_make_a_new_cache_the_recommendation():
     keep, cache = answer.options
     assert (keep.recommended, keep.change) == (True, {})
     assert cache.change == answer.change
-    assert cache.cost < 0.95 * answer.numbers["cost_without_cache"]
+    assert cache.cost < 0.95 * answer._numbers["cost_without_cache"]
     assert says(answer.tradeoffs[0], snapshot("reads may be stale"))
 
 
 @pytest.mark.weekly
 def test_a_saving_that_a_cold_cache_would_overload_is_not_recommended():
-    answer = read_heavy().with_values({"cache.bytes": "100 MB"}).cache_size()
+    answer = read_heavy().replace(**{"cache.bytes": "100 MB"}).cache_size()
     assert answer.tradeoffs == ["requests fail with a cold cache"]
     assert answer.recommended.change == {}
 
@@ -104,7 +104,7 @@ def test_a_new_cache_must_save_five_percent():
     cluster = {"nodes": 6, "zones": 3, "capacity": 80_000, "price": 200}
     plan = Plan.of(system="cassandra", workload=workload, cluster=cluster, targets=TARGETS)
     answer = plan.cache_size()
-    assert 0.95 < answer.numbers["cost"] / answer.numbers["cost_without_cache"] < 0.98
+    assert 0.95 < answer._numbers["cost"] / answer._numbers["cost_without_cache"] < 0.98
     assert answer.change == plan.optimize().change == {}
 
 
@@ -135,12 +135,12 @@ def test_the_nodes_behind_a_cache_last_until_the_horizon():
     answer = plan.cache_size()
     changed = plan.replace(**answer.change)
     assert changed.replace(rate=3 * 30_000, growth=0.0).evaluate().holds
-    assert answer.cost == answer.numbers["cost"] == pytest.approx(changed.evaluate().cost)
+    assert answer.cost == answer._numbers["cost"] == pytest.approx(changed.evaluate().cost)
     more_nodes = next(option for option in plan.evaluate().options if option.change.keys() == {"cluster.nodes"})
-    assert answer.numbers["cost_without_cache"] == pytest.approx(more_nodes.cost)
+    assert answer._numbers["cost_without_cache"] == pytest.approx(more_nodes.cost)
     assert says(" ".join(answer.reasons), snapshot("sized for the load in {} months"), 12)
-    for_today = plan.with_values({"explore.horizon": 0}).cache_size()
-    assert for_today.numbers["nodes_without_cache"] < answer.numbers["nodes_without_cache"]
+    for_today = plan.replace(**{"explore.horizon": 0}).cache_size()
+    assert for_today._numbers["nodes_without_cache"] < answer._numbers["nodes_without_cache"]
     assert "sized for" not in " ".join(for_today.reasons)
 
 

@@ -26,12 +26,14 @@ def test_agrees_with_the_target_of_the_plan(attempts, rate):
     plan = cluster(rate, attempts=attempts)
     found = plan.recovery()
     if rate > 120_000:
-        assert found.overloaded
+        assert found._analysis.is_overloaded
         assert found.change == advised_change(plan.evaluate())
         assert math.isinf(Model(plan.design, plan.workload).recovery)
     else:
-        assert found.seconds == Model(plan.design, plan.workload).recovery
-        assert found.decision.startswith("The cluster recovers" if found.seconds < math.inf else "The cluster does not")
+        assert found._analysis.recovery_seconds == Model(plan.design, plan.workload).recovery
+        assert found.decision.startswith(
+            "The cluster recovers" if found._analysis.recovery_seconds < math.inf else "The cluster does not"
+        )
 
 
 @pytest.mark.slow(after=1)
@@ -40,7 +42,7 @@ def test_without_retries_the_queue_drains(rate, outage):
     """It is `outage` x load long, shrinks by 1 - load a second, and is short enough when no call times out."""
     load = rate / 120_000
     found = cluster(rate).recovery(outage)
-    assert found.seconds == pytest.approx((outage * load - 1) / (1 - load), rel=0.1, abs=2)
+    assert found._analysis.recovery_seconds == pytest.approx((outage * load - 1) / (1 - load), rel=0.1, abs=2)
 
 
 @pytest.mark.slow(after=1)
@@ -60,27 +62,30 @@ def test_recovers_while_load_times_attempts_is_below_the_capacity(attempts):
 @pytest.mark.parametrize("more", [{}, {"budget": "tokens"}, {"processes": 200}])
 def test_the_recommended_change_gives_the_reported_recovery_time(more):
     plan = cluster(95_000, attempts=4, **more)
-    numbers = plan.recovery().numbers
+    numbers = plan.recovery()._numbers
     assert bool(numbers["change"]) == (not more.get("budget"))
-    changed = plan.with_values(numbers["change"]).recovery()
-    assert changed.seconds == numbers["recovery_with_change"] < math.inf
+    changed = plan.replace(**numbers["change"]).recovery()
+    assert changed._analysis.recovery_seconds == numbers["recovery_with_change"] < math.inf
     assert changed.decision.startswith("The cluster recovers")
 
 
 def test_failed_requests_are_counted_from_the_outage_to_the_end_of_the_simulation():
     """Retries keep these nodes down for good, so that nearly every request of 630 s fails."""
     found = cluster(100_000, attempts=3).recovery(outage=30)
-    assert found.heads["failed_requests"] == "failed requests from the outage to 10 min after it"
+    assert found._heads["failed_requests"] == "failed requests from the outage to 10 min after it"
     assert found.to_frame()["failed_requests"][0] == pytest.approx(100_000 * 630, rel=0.02)
 
 
 @pytest.mark.slow
 def test_the_recovery_target_limits_the_acceptable_settings():
-    plan = cluster(attempts=2, budget="tokens").with_values({"targets.recovery": 11.0})
+    plan = cluster(attempts=2, budget="tokens").replace(**{"targets.recovery": 11.0})
     assert list(plan.recovery().change) == ["clients.max_concurrent"]
-    hasty = plan.with_values({"targets.recovery": 2.0})
-    assert (hasty.recovery().best, hasty.recovery().change) == (None, advised_change(hasty.evaluate()))
-    assert plan.with_values({"targets.recovery": 60.0}).recovery().decision.startswith("The cluster recovers")
+    hasty = plan.replace(**{"targets.recovery": 2.0})
+    assert (hasty.recovery()._analysis.best_setting, hasty.recovery().change) == (
+        None,
+        advised_change(hasty.evaluate()),
+    )
+    assert plan.replace(**{"targets.recovery": 60.0}).recovery().decision.startswith("The cluster recovers")
 
 
 def test_a_provider_that_throttles_has_no_queue():
@@ -97,6 +102,8 @@ def test_the_outage_duration_must_be_positive():
 @pytest.mark.parametrize(("clients", "limit"), [({}, 10), ({"processes": 400}, 30), ({"processes": 100_000}, 1)])
 def test_the_concurrency_limit_is_half_of_what_a_process_gets_served_within_a_timeout(clients, limit):
     """The nodes serve 24,000 calls in 200 ms. By default, there is a process for every 100 calls/s."""
-    answer = cluster(20_000, timeout=0.2, **clients).with_values({"peak": 2, "events": {"Sale": 3}}).recovery()
-    assert answer.loads[:2] == pytest.approx((120_000, 60_000), rel=0.005)
-    assert {change.key: change.value for change in answer.changes}["clients.max_concurrent"] == limit
+    answer = cluster(20_000, timeout=0.2, **clients).replace(**{"peak": 2, "events": {"Sale": 3}}).recovery()
+    assert answer._analysis.loads[:2] == pytest.approx((120_000, 60_000), rel=0.005)
+    assert {change.key: change.value for change in answer._analysis.policies_by_setting}[
+        "clients.max_concurrent"
+    ] == limit

@@ -32,9 +32,9 @@ def ring(**targets):
 )
 def test_full_disks_start_no_search_until_the_fix_is_read(question):
     plan = ring(disk="40%")
-    answer = plan.ask(question)
+    answer = plan._ask(question)
     assert "scalemodel evaluate" in " ".join([str(answer), *answer.reasons])
-    assert "search" not in vars(answer.evaluation._decision)
+    assert "search" not in vars(answer._analysis.evaluation._decision)
     assert answer.recommended == plan.evaluate().recommended
     assert plan.replace(**answer.change).evaluate().holds
 
@@ -67,7 +67,7 @@ def test_a_missed_availability_shows_the_downtime_that_meets_it():
 @pytest.mark.weekly
 def test_a_latency_without_a_target_shows_the_higher_contention():
     plan = example("timelines")
-    slower = plan.with_values({"latency.contention": 2}).tail_latency().worst_read_p99
+    slower = plan.replace(**{"latency.contention": 2}).tail_latency().worst_read_p99
     caveat = plan.tail_latency().reasons[0]
     assert f"With 3 times the idle latency at 50% utilisation, the read p99 is {format_time(slower)}" in caveat
 
@@ -79,7 +79,7 @@ def test_disk_operations_are_assumed_only_where_the_disk_can_be_the_limit(object
         workload={"rate": 20_000, "read_fraction": 0.8, "objects": objects, "object_bytes": "500 B", "alpha": 0.6},
         cluster={"nodes": 9, "zones": 3, "machine": "m6i.4xlarge", "disk": "1 TB"},
     ).load_balance()
-    assert (answer.peak.bottleneck == "disk operations") == disk_limits
+    assert (answer._analysis.peak.bottleneck == "disk operations") == disk_limits
     assert ("observed.iops" in str(answer)) == disk_limits
 
 
@@ -105,20 +105,22 @@ def test_the_headroom_names_a_past_peak_that_exceeds_it():
     ],
 )
 def test_the_name_of_a_figure_leads_to_that_figure(name, figure):
-    answer = ring().ask(name)
+    answer = ring()._ask(name)
     assert figure in " ".join([answer.decision, *answer.reasons])
 
 
 def test_the_hit_rate_is_that_of_the_planned_cache():
-    answer = ring().with_values({"cache.objects": 1e7}).ask("hit-rate")
-    assert f"current cache has an estimated hit ratio of {format_share(answer.peak.hit_ratio)}" in str(answer.reasons)
+    answer = ring().replace(**{"cache.objects": 1e7})._ask("hit-rate")
+    assert f"current cache has an estimated hit ratio of {format_share(answer._analysis.peak.hit_ratio)}" in str(
+        answer.reasons
+    )
 
 
 def test_a_misspelt_figure_is_suggested():
     with pytest.raises(InputError, match=r"did you mean .?availability"):
-        ring().ask("availabilty")
+        ring()._ask("availabilty")
 
 
 def test_a_headroom_that_ends_at_the_recovery_names_the_peak_once():
-    plan = ring().with_values({"workload.rate": 2_000, "workload.peak": 2, "clients.attempts": 3})
+    plan = ring().replace(**{"workload.rate": 2_000, "workload.peak": 2, "clients.attempts": 3})
     assert ends_with(plan.headroom().decision, snapshot("(limit: recovery from a {} s outage at peak)"), 10)

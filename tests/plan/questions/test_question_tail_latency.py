@@ -26,7 +26,7 @@ def cluster(system: str, rate: float) -> Plan:
 def test_more_nodes_are_not_recommended_for_an_overloaded_etcd():
     """Every member takes every write, so more members don't help."""
     found = cluster("etcd", 60_000).tail_latency()
-    assert math.isinf(found.numbers["read_p99"])
+    assert math.isinf(found._numbers["read_p99"])
     assert "overloaded" in found.decision
     said = " ".join((found.decision, *found.reasons))
     assert "misses its targets" in said
@@ -36,7 +36,7 @@ def test_more_nodes_are_not_recommended_for_an_overloaded_etcd():
 @pytest.mark.slow
 def test_more_nodes_are_recommended_for_an_overloaded_cassandra():
     found = cluster("cassandra", 60_000).tail_latency()
-    assert math.isinf(found.numbers["read_p99"])
+    assert math.isinf(found._numbers["read_p99"])
     assert found.change["cluster.nodes"] > 3
 
 
@@ -45,21 +45,21 @@ def test_more_nodes_are_recommended_for_an_overloaded_cassandra():
 @pytest.mark.parametrize("system", ["etcd", "cassandra"])
 def test_a_cluster_below_saturation_has_a_finite_p99(system):
     found = cluster(system, 1_000).tail_latency()
-    assert found.numbers["read_p99"] < 0.02
+    assert found._numbers["read_p99"] < 0.02
     assert not any("misses" in reason for reason in found.reasons)
 
 
 @pytest.mark.weekly
 def test_speculative_reads_are_advised_only_where_the_targets_allow_their_load():
-    plan = cluster("cassandra", 10_000).with_values({"latency.read": {"p50": 0.001, "p99": 0.008}})
+    plan = cluster("cassandra", 10_000).replace(**{"latency.read": {"p50": 0.001, "p99": 0.008}})
     assert ends_with(
         plan.tail_latency().decision.partition(". A target may be")[0], snapshot("meets the target of {} ms"), 20
     )
-    free = plan.with_values({"targets.read_p99": None})
+    free = plan.replace(**{"targets.read_p99": None})
     assert says(free.tail_latency().decision, snapshot("Send a speculative read after"))
-    full = free.with_values({"targets.utilisation": 1.001 * free.tail_latency().numbers["busiest_utilisation"]})
+    full = free.replace(**{"targets.utilisation": 1.001 * free.tail_latency()._numbers["busiest_utilisation"]})
     assert full.evaluate().holds
-    for other in (full, plan.with_values({"targets.read_p99": 0.005})):
+    for other in (full, plan.replace(**{"targets.read_p99": 0.005})):
         assert "Send" not in other.tail_latency().decision
 
 
@@ -78,7 +78,7 @@ STALLS = {"latency.read": {"p50": "0.8 ms", "p97": "2.5 ms", "p98": "12 ms", "p9
     ],
 )
 def test_the_advice_names_what_sends_the_speculative_reads(system, level, named, unnamed):
-    answer = cluster(system, 10_000).with_values(STALLS | {"consistency.reads": level}).tail_latency()
+    answer = cluster(system, 10_000).replace(**(STALLS | {"consistency.reads": level})).tail_latency()
     text = " ".join(str(answer).split())
     assert all(words in text for words in named)
     assert not any(words in text for words in unnamed)
@@ -87,21 +87,21 @@ def test_the_advice_names_what_sends_the_speculative_reads(system, level, named,
 
 @pytest.mark.weekly
 def test_the_headline_says_that_speculative_reads_do_not_help_without_a_spare_replica():
-    plan = cluster("cassandra", 4_000).with_values(STALLS | {"targets.tolerate": "zone"})
+    plan = cluster("cassandra", 4_000).replace(**(STALLS | {"targets.tolerate": "zone"}))
     answer = plan.tail_latency()
-    hedged = _zone_down(plan.with_values({"clients.hedge": answer.ask_one_more_after})).reads.quantile(0.99)
+    hedged = _zone_down(plan.replace(**{"clients.hedge": answer.ask_one_more_after})).reads.quantile(0.99)
     assert hedged > answer.worst_read_p99
     assert answer.decision.startswith("Send a speculative read")
     assert f"at peak from {1e3 * answer.read_p99:.0f} ms" in answer.decision
     assert "adds retry budget" not in answer.parts["one more replica"]._repr_html_()
     assert ends_with(answer.decision, snapshot("finds no spare replica with one zone down"))
     assert f"with one zone down is then {1e3 * hedged:.0f} ms" in " ".join(str(answer).split())
-    assert "spare" not in plan.with_values({"consistency.reads": "ONE"}).tail_latency().decision
+    assert "spare" not in plan.replace(**{"consistency.reads": "ONE"}).tail_latency().decision
 
 
 @pytest.mark.weekly
 def test_a_much_greater_gain_just_beyond_the_budget_is_named():
-    plan = cluster("cassandra", 10_000).with_values(STALLS | {"read_fraction": 0.9})
+    plan = cluster("cassandra", 10_000).replace(**(STALLS | {"read_fraction": 0.9}))
     p99_ms, budget = re.search(
         r"at peak to ([\d.]+) ms, but add (\d+)% of load \(option `budget`\)", plan.tail_latency().reasons[1]
     ).groups()
@@ -111,7 +111,7 @@ def test_a_much_greater_gain_just_beyond_the_budget_is_named():
 
 
 def test_speculative_reads_are_not_advised_at_each_quorum():
-    answer = cluster("cassandra", 10_000).with_values(STALLS | {"consistency.reads": "EACH_QUORUM"}).tail_latency()
+    answer = cluster("cassandra", 10_000).replace(**(STALLS | {"consistency.reads": "EACH_QUORUM"})).tail_latency()
     assert answer.speculative is None
 
 
@@ -120,9 +120,9 @@ def test_the_unhedged_latency_differs_only_by_the_stated_assumptions():
     """Replicas that are slow by chance only, on nodes that are all as busy, give the latency of the plan."""
     plan = cluster("cassandra", 10_000)
     together, alone = (plan.tail_latency(correlation=share) for share in (0.6, 0.0))
-    assert "60% correlation" in together.part("one more replica").title
+    assert "60% correlation" in together._part("one more replica").title
     usual = [float(found.speculative.choices[1.0][1].quantile(0.5)) for found in (together, alone)]
-    planned = float(alone.peak.reads.quantile(0.5))
+    planned = float(alone._analysis.peak.reads.quantile(0.5))
     assert usual[1] == pytest.approx(planned, rel=0.01)
     assert usual[0] < 0.97 * planned
 
@@ -130,12 +130,14 @@ def test_the_unhedged_latency_differs_only_by_the_stated_assumptions():
 @pytest.mark.slow
 def test_a_target_missed_only_with_a_zone_down_counts_as_missed():
     """Each of the two zones left does half as much again, and its queues are longer."""
-    plan = cluster("cassandra", 9_000).with_values(
-        {"latency.read": {"p50": 0.001, "p99": 0.008}, "targets.tolerate": "zone", "targets.utilisation": 1.0}
+    plan = cluster("cassandra", 9_000).replace(
+        **{"latency.read": {"p50": 0.001, "p99": 0.008}, "targets.tolerate": "zone", "targets.utilisation": 1.0}
     )
-    before, after = (float(state.reads.quantile(0.99)) for state in (plan.tail_latency().peak, _zone_down(plan)))
+    before, after = (
+        float(state.reads.quantile(0.99)) for state in (plan.tail_latency()._analysis.peak, _zone_down(plan))
+    )
     assert before < after
-    between = plan.with_values({"targets.read_p99": (before + after) / 2})
+    between = plan.replace(**{"targets.read_p99": (before + after) / 2})
     assert says(between.tail_latency().decision, snapshot("with one zone down, which misses the target"))
 
 

@@ -30,8 +30,8 @@ def two_regions(reads, writes, replicas=(3, 3)):
 def test_majority_throughput_matches_a_hand_calculation():
     """A read works on 2 of 3 nodes, a write on all: 0.7 * 2 + 0.3 * 3 operations, of 600,000."""
     answer = plan().quorum_systems()
-    assert answer.numbers["majority_per_s"] == pytest.approx(600_000 / 2.3, rel=0.01)
-    assert answer.numbers["own_client_per_s"] == pytest.approx(600_000 / 2, rel=0.01)
+    assert answer._numbers["majority_per_s"] == pytest.approx(600_000 / 2.3, rel=0.01)
+    assert answer._numbers["own_client_per_s"] == pytest.approx(600_000 / 2, rel=0.01)
     assert answer.decision.startswith("Keep majority quorums")
 
 
@@ -39,7 +39,7 @@ def test_throughput_with_older_nodes_matches_a_hand_calculation():
     """If x of the reads ask the slow node, it is as full as the others: 2 (0.3 + 0.7 x) = 0.3 + 0.7 (1 - x / 2)."""
     x = 0.4 / 1.75
     answer = plan().quorum_systems(older=0.5)
-    assert answer.numbers["older_zone_per_s"] == pytest.approx(200_000 / (1 - 0.35 * x), rel=0.01)
+    assert answer._numbers["older_zone_per_s"] == pytest.approx(200_000 / (1 - 0.35 * x), rel=0.01)
 
 
 def test_the_decision_says_if_writes_tolerate_fewer_failures():
@@ -53,18 +53,18 @@ def test_four_replicas_get_a_read_quorum_of_two():
     small = plan(4)
     answer = small.quorum_systems()
     assert answer.change == {"consistency": {"reads": 2, "writes": 3}}
-    assert answer.numbers["best_per_s"] / answer.numbers["majority_per_s"] == pytest.approx(3.3 / 2.6, rel=0.01)
-    changed = small.with_values({"consistency": {"reads": 2, "writes": 3}}).evaluate()
+    assert answer._numbers["best_per_s"] / answer._numbers["majority_per_s"] == pytest.approx(3.3 / 2.6, rel=0.01)
+    changed = small.replace(**{"consistency": {"reads": 2, "writes": 3}}).evaluate()
     state = next(iter(changed._decision.states.values()))
-    assert 100_000 / state.utilisation.median == pytest.approx(answer.numbers["best_per_s"], rel=0.01)
+    assert 100_000 / state.utilisation.median == pytest.approx(answer._numbers["best_per_s"], rel=0.01)
 
 
 def test_a_missed_target_is_fixed_first():
     """With two of four copies in a zone, neither 2 nor 3 of them are sure to be left."""
     cluster = {"nodes": 60, "zones": 2, "capacity": 10_000}
     answer = plan(4, cluster=cluster, targets={"tolerate": "zone"}).quorum_systems()
-    assert answer.missed
-    assert answer.change == advised_change(answer.evaluation)
+    assert answer._analysis.missed
+    assert answer.change == advised_change(answer._analysis.evaluation)
 
 
 @pytest.mark.parametrize(("store", "why"), [("etcd", "a leader orders"), ("redis", "a primary orders")])
@@ -93,24 +93,27 @@ def test_a_region_gets_all_writes_and_its_share_of_the_cache_misses():
         placement={"replicas": {"a": 5, "b": 5}},
         cache={"objects": 7.5e8, "policy": "lfu"},
     ).quorum_systems()
-    assert answer.reaching == pytest.approx((0.1, 0.2))
+    assert answer._analysis.node_requests == pytest.approx((0.1, 0.2))
     majority = answer.to_frame().iloc[0]
     assert majority["requests_per_s"] == pytest.approx(300_000 / (0.1 * 3 + 0.2 * 5), rel=0.005)
     assert majority["node_utilisation_percent"] == pytest.approx(100 * 1.3 / 3, rel=0.005)
-    assert answer.ways.resilience == 1
+    assert answer._analysis.ways.resilience == 1
 
 
 @pytest.mark.parametrize(("replicas", "failures"), [(3, 1), (4, 1), (5, 2)])
 def test_no_quorum_must_tolerate_more_failures_than_a_majority_does(replicas, failures):
     cluster = {"nodes": 60, "zones": 2, "capacity": 10_000}
-    assert plan(replicas, cluster=cluster, targets={"tolerate": "zone"}).quorum_systems().ways.resilience == failures
+    assert (
+        plan(replicas, cluster=cluster, targets={"tolerate": "zone"}).quorum_systems()._analysis.ways.resilience
+        == failures
+    )
 
 
 def test_five_replicas_get_a_write_quorum_of_four_only_where_the_store_has_one():
     """0.7 * 2 + 0.3 * 5 operations in place of 0.7 * 3 + 0.3 * 5. Cassandra has no level FOUR."""
     answer = plan(5).quorum_systems()
     assert answer.change == {"consistency": {"reads": 2, "writes": 4}}
-    assert answer.best.capacity / answer.majority == pytest.approx(3.6 / 2.9)
+    assert answer._analysis.best.capacity / answer._analysis.majority_rate == pytest.approx(3.6 / 2.9)
     assert "requests fail with 2 nodes" in " ".join(answer.reasons)
     cluster = {"nodes": 5, "zones": 5, "capacity": 200_000}
     assert plan(5, system="cassandra", cluster=cluster).quorum_systems().change == {}
@@ -121,12 +124,12 @@ def test_five_replicas_get_a_write_quorum_of_four_only_where_the_store_has_one()
 def test_a_write_quorum_of_four_is_not_advised_if_it_misses_the_availability(today):
     """Two of five nodes are down for 10 * 0.005**2 of the time, which is 0.025%."""
     answer = plan(5, consistency=today, targets={"availability": "99.99%"}).quorum_systems()
-    assert answer.best.system.resilience == 2
+    assert answer._analysis.best.system.resilience == 2
 
 
 @pytest.mark.parametrize(("system", "gain"), [("voldemort", 3.6 / 2.9), ("riak", 1)])
 def test_reads_from_two_of_five_gain_only_if_the_others_are_not_asked(system, gain):
-    ways = plan(5, system=system).quorum_systems().ways
+    ways = plan(5, system=system).quorum_systems()._analysis.ways
     assert ways.best.capacity / ways.all[0].capacity == pytest.approx(gain)
 
 
@@ -169,7 +172,7 @@ def test_overlapping_quorums_are_no_gain_over_those_that_do_not_overlap(replicas
 def test_writes_to_the_live_replicas_are_not_writes_to_all(replicas, targets):
     """A replica that returns has missed writes, and there is no leader to keep reads away from it."""
     answer = plan(replicas, consistency={"reads": 1, "writes": "IN_SYNC"}, targets=targets).quorum_systems()
-    assert answer.ways.resilience == 1
+    assert answer._analysis.ways.resilience == 1
     assert answer.change == {}
     assert "reads may be stale" in answer.decision
 
@@ -228,7 +231,7 @@ def test_riak_gains_nothing_from_a_smaller_read_quorum(replicas, reads, verb):
     answer = plan(replicas, system="riak", consistency={"reads": reads, "writes": 3}).quorum_systems()
     assert answer.best_per_s == answer.majority_per_s
     assert answer.decision.startswith(verb)
-    state = next(iter(answer.evaluation._decision.states.values()))
+    state = next(iter(answer._analysis.evaluation._decision.states.values()))
     assert f"at {100 / state.utilisation.median:.0f}k" in answer.reasons[0]
 
 

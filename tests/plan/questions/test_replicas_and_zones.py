@@ -55,14 +55,14 @@ def test_the_advice_meets_the_target():
     answer = small.replicas_and_zones()
     assert answer.change == {"cluster.zones": 3}
     assert not small.evaluate().holds
-    assert small.with_values({"cluster.zones": 3}).evaluate().holds
+    assert small.replace(**{"cluster.zones": 3}).evaluate().holds
 
 
 @pytest.mark.weekly
 def test_an_unreachable_target_is_reported():
     answer = plan(targets={"availability": "99.9999999 %"}).replicas_and_zones()
     assert starts_with(answer.decision, snapshot("Replace failed nodes faster"))
-    assert answer.numbers["replicas"] is None
+    assert answer._numbers["replicas"] is None
 
 
 def test_more_replicas_may_take_more_nodes():
@@ -71,9 +71,9 @@ def test_more_replicas_may_take_more_nodes():
     work = {"rate": 26_000, "read_fraction": 0.0}
     busy = plan(cluster=cluster, workload=work, targets={"availability": "99.999 %"}, system="custom")
     answer = busy.replicas_and_zones()
-    assert (answer.numbers["replicas"], answer.numbers["nodes"] > 6) == (5, True)
-    changed = {"placement.replicas": 5, "cluster.nodes": answer.numbers["nodes"]}
-    assert busy.with_values(changed).evaluate().holds
+    assert (answer._numbers["replicas"], answer._numbers["nodes"] > 6) == (5, True)
+    changed = {"placement.replicas": 5, "cluster.nodes": answer._numbers["nodes"]}
+    assert busy.replace(**changed).evaluate().holds
 
 
 @pytest.mark.slow
@@ -90,7 +90,7 @@ def test_more_downtime_with_more_replicas_is_explained():
 def test_the_most_frequent_cause_comes_first():
     risks = {"down": {"node": NODE, "zone": ZONE}, "common_cause": "5 %"}
     answer = plan(risks=risks).replicas_and_zones()
-    assert answer.causes["cause"].iloc[0] == "common cause"
+    assert answer._analysis.causes["cause"].iloc[0] == "common cause"
     assert any("roll out changes one zone at a time" in reason for reason in answer.reasons)
 
 
@@ -132,7 +132,7 @@ def test_regions_keep_their_sizes_when_replicas_are_added():
         consistency=reads,
         targets={"availability": "99.99 %", "utilisation": "50 %"},
     ).replicas_and_zones()
-    assert answer.numbers["nodes"] == 18
+    assert answer._numbers["nodes"] == 18
 
 
 @pytest.mark.slow
@@ -181,7 +181,9 @@ def test_a_count_that_is_a_majority_stays_one_with_more_replicas():
 
 def test_a_failure_leaves_two_replicas_that_are_both_needed():
     both = 1 - ((1 - NODE) * (1 - ZONE)) ** 2
-    assert dict(plan().replicas_and_zones().losses) == pytest.approx({"one node": both, "one zone": both})
+    assert dict(plan().replicas_and_zones()._analysis.unavailability_by_failure) == pytest.approx(
+        {"one node": both, "one zone": both}
+    )
 
 
 @pytest.mark.parametrize(
@@ -196,9 +198,9 @@ def test_a_cause_accounts_for_the_downtime_that_goes_away_with_it(system, cause,
     risks = {"down": {"node": 0.05, "zone": 0.01}}
     planned = plan(system=system, cluster={"nodes": 9, "zones": 3, "capacity": 15_000}, risks=risks)
     answer = planned.replicas_and_zones()
-    rest = planned.with_values(without_it).replicas_and_zones().layouts[0].down
+    rest = planned.replace(**without_it).replicas_and_zones().layouts[0].down
     expected = [100 * (1 - rest / answer.layouts[0].down), rest * 525_960]
-    assert answer.causes.set_index("cause").loc[cause].tolist() == pytest.approx(expected)
+    assert answer._analysis.causes.set_index("cause").loc[cause].tolist() == pytest.approx(expected)
 
 
 def test_layouts_have_whole_shards_and_keep_the_sizes_of_uneven_regions():

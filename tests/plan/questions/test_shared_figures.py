@@ -29,14 +29,14 @@ from scalemodel.plan.report.actions import answer_action
     ],
 )
 def test_only_replica_sets_that_can_exist_are_counted(keys, sets):
-    assert ring(keys, rate=100).data_loss().now.sets == sets
+    assert ring(keys, rate=100).data_loss()._analysis.planned_loss.sets == sets
 
 
 def test_the_table_with_the_fewest_replicas_decides_the_durability():
     tables = {"sessions": {"share": "40%", "replicas": 2}}
     plan = ring(tables=tables, risks={"failures_per_year": 0.05, "repair": "6 h"})
     losses = pytest.approx(48 * 2 * 0.05**2 * 6 / 8_766, rel=0.01)
-    assert plan.data_loss().now.per_year[DISKS] == losses
+    assert plan.data_loss()._analysis.planned_loss.per_year[DISKS] == losses
     assert 10 ** -reported(plan, "nines of all data") == losses
 
 
@@ -73,7 +73,7 @@ def test_an_advised_layout_in_busy_regions_has_the_availability_of_its_row():
     regions = {"cluster.regions": ["us-east-1", "us-west-2"], "risks.down": {"node": 0.01, "region": 0.0005}}
     plan = ring(regions, rate=20_000, read_fraction=0.5, replicas=6, nodes=18, capacity=7_500, availability="99.99%")
     answer = plan.replicas_and_zones()
-    changed = plan.with_values(answer.change).evaluate()
+    changed = plan.replace(**answer.change).evaluate()
     assert changed.holds
     assert 1 - changed.availability == pytest.approx(answer._analysis.best.down, rel=0.05)
     assert "more nodes than shown" in " ".join(answer.reasons)
@@ -119,8 +119,8 @@ def test_a_majority_tolerates_the_failures_that_the_verdict_states(replicas, fai
 
 
 def test_the_ways_of_an_answer_follow_a_replaced_field():
-    ways = ring().quorum_systems().ways
-    assert ways == ring().quorum_systems().ways
+    ways = ring().quorum_systems()._analysis.ways
+    assert ways == ring().quorum_systems()._analysis.ways
     assert replace(ways, read_fraction=0.5).best.capacity == pytest.approx(180_000 / 2.5, rel=1e-4)
     assert replace(ways, sets=2 * ways.sets).best.capacity == pytest.approx(2 * 180_000 / 2.2, rel=1e-4)
 
@@ -175,13 +175,13 @@ def cached_regions():
 def test_a_regional_cache_has_one_warm_up_time():
     plan = cached_regions()
     answer = plan.cold_cache()
-    (load,) = answer.loads
-    assert reported(plan, "time to nine tenths of the hits") == pytest.approx(answer.refill(load).time_to(0.9))
+    (load,) = answer._analysis.warm_and_cold
+    assert reported(plan, "time to nine tenths of the hits") == pytest.approx(answer._refill(load).time_to(0.9))
 
 
 def test_the_leader_and_the_hot_keys_are_judged_behind_the_cache():
     cached = cached_regions()
-    assert cached.leader_placement().best.region == "eu-west-1"
+    assert cached.leader_placement()._analysis.best.region == "eu-west-1"
     for plan in (cached, cached.replace(cache=None)):
         assert ("cache misses" in plan.leader_placement()._short_reasons[0]) == (plan is cached)
         assert ("Behind the cache" in " ".join(plan.hot_keys()._reasons)) == (plan is cached)
@@ -195,7 +195,7 @@ def test_more_tokens_are_optional_and_name_their_price():
     assert answer.change["placement.num_tokens"] == 256
     assert not answer.recommended.change
     assert answer.decision.startswith("No change is needed")
-    assert answer_action("load-balance", answer, answer.evaluation, of_system=False) is None
+    assert answer_action("load-balance", answer, answer._analysis.evaluation, of_system=False) is None
     assert all(phrase in " ".join(answer.tradeoffs) for phrase in ("restart", "data loss"))
 
 
@@ -204,8 +204,8 @@ def test_a_failing_ring_is_told_to_allocate_its_tokens():
     answer = plan.load_balance()
     assert not plan.evaluate().holds
     assert answer.decision.startswith("Use")
-    assert "allocated" in answer_action("load-balance", answer, answer.evaluation, of_system=False).text
-    assert plan.with_values(answer.change).evaluate().holds
+    assert "allocated" in answer_action("load-balance", answer, answer._analysis.evaluation, of_system=False).text
+    assert plan.replace(**answer.change).evaluate().holds
 
 
 @pytest.mark.parametrize(
@@ -261,7 +261,7 @@ def test_unexplained_connections_beyond_the_reserve_reach_the_questions(is_syste
         )
     else:
         plan = Plan.of(**store, workload={"rate": 4000}, cluster=cluster, clients={"processes": 4, "pool": 10})
-    texts = (" ".join(str(answer).split()) for answer in (plan.evaluate(), plan.ask("tail-latency")))
+    texts = (" ".join(str(answer).split()) for answer in (plan.evaluate(), plan._ask("tail-latency")))
     assert [text.count("connections were observed") for text in texts] == counts
 
 
@@ -273,4 +273,4 @@ def test_only_a_confidence_makes_the_verdict_judge_an_unlucky_placement():
         targets={"utilisation": "70%"},
     )
     assert plan.evaluate().holds
-    assert not plan.with_values({"targets.confidence": "95%"}).evaluate().holds
+    assert not plan.replace(**{"targets.confidence": "95%"}).evaluate().holds

@@ -43,7 +43,7 @@ def test_an_essential_finding_keeps_its_details_through_pickle():
 
 @pytest.mark.parametrize("question", ["quorum-systems", "headroom"])
 def test_the_full_text_and_the_json_lose_nothing(question):
-    answer = shared_plan(DEFAULT_CPU).replace(**{"cluster.cpu": None}).ask(question)
+    answer = shared_plan(DEFAULT_CPU).replace(**{"cluster.cpu": None})._ask(question)
     assert any(reason not in one_line(answer) for reason in answer.reasons)
     assert all(reason in one_line(answer.full_text()) for reason in answer.reasons)
     assert answer.to_dict()["reasons"] == list(answer.reasons)

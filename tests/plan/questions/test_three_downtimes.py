@@ -32,7 +32,7 @@ def downtimes(plan, **options):
 
 @pytest.mark.parametrize(("nodes", "expected"), [(3, [0.68] * 3), (12, [0.68, 7.6, 10.3]), (21, [0.68, 10.8, 30.7])])
 def test_scylladb_has_the_downtimes_of_all_triples_of_nodes(nodes, expected):
-    numbers = plan_of("scylladb", nodes).replicas_and_zones().numbers
+    numbers = plan_of("scylladb", nodes).replicas_and_zones()._numbers
     shares = [numbers[name] for name in ("unavailability_now", "page_unavailability", "some_key_unavailability")]
     assert np.multiply(shares, years / hours) == pytest.approx(expected, rel=0.02)
 
@@ -156,7 +156,7 @@ def test_a_layout_names_its_nodes_unless_all_have_those_of_the_plan():
 
 def test_page_reads_is_an_option_of_the_question():
     plan = plan_of("scylladb", 12)
-    answer = plan.ask("availability", page_reads=1)
+    answer = plan._ask("availability", page_reads=1)
     assert answer.page_unavailability == pytest.approx(answer.unavailability_now)
     with pytest.raises(InputError, match="page_reads"):
         plan.replicas_and_zones(page_reads=0)
@@ -192,7 +192,7 @@ def one_region():
 
 
 def test_every_answer_names_the_region_and_what_a_second_one_gives(one_region):
-    two = one_region.with_values({"cluster.regions": REGIONS[:2], "nodes": 12, "replicas": 6}).evaluate()
+    two = one_region.replace(**{"cluster.regions": REGIONS[:2], "nodes": 12, "replicas": 6}).evaluate()
     assert (1 - two.availability) * years / minutes == pytest.approx(7.6, abs=0.05)
     evaluation = one_region.evaluate()
     for answer in (evaluation, one_region.replicas_and_zones(), one_region.compare(nodes=[6, 9])):
@@ -227,7 +227,7 @@ def test_a_majority_is_offered_three_regions_and_a_manual_failover_none():
     ],
 )
 def test_more_regions_come_with_their_waits_and_missed_targets(system, keys, sentences):
-    plan = plan_of(system, 6, risks=ONE_REGION_RISKS, targets={"availability": "99.99%"}).with_values(keys)
+    plan = plan_of(system, 6, risks=ONE_REGION_RISKS, targets={"availability": "99.99%"}).replace(**keys)
     _, offer, rest = more_regions_text(plan._model, plan.evaluate()._decision.rebuild).partition("replicas in all.")
     assert offer
     assert rest.strip() == sentences

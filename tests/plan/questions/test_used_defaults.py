@@ -26,7 +26,7 @@ CHANGES = {
 
 
 def figures(answer):
-    return repr(dict(answer.numbers)), answer.to_frame().to_csv()
+    return repr(dict(answer._numbers)), answer.to_frame().to_csv()
 
 
 @pytest.mark.weekly(unless=["tables7-failover"])
@@ -36,9 +36,9 @@ def figures(answer):
 )
 def test_the_named_defaults_are_those_that_set_the_figures(tables, question):
     plan = Plan.of(**tables)
-    answer = plan.ask(question)
+    answer = plan._ask(question)
     text = " ".join([*answer.reasons, *answer.caveats])
-    used_keys = [key for key in CHANGES if figures(plan.with_values(CHANGES[key]).ask(question)) != figures(answer)]
+    used_keys = [key for key in CHANGES if figures(plan.replace(**CHANGES[key])._ask(question)) != figures(answer)]
     assert [key for key in CHANGES if key in text] == used_keys
 
 

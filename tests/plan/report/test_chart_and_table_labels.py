@@ -51,5 +51,5 @@ def test_the_bars_of_a_balance_have_the_names_of_their_nodes(count, named):
 
 
 def test_the_summary_has_the_size_of_a_cache_in_the_unit_of_the_answers():
-    plan = growing().with_values({"workload.objects": 1e8, "workload.object_bytes": 1000, "cache.bytes": "26 GiB"})
+    plan = growing().replace(**{"workload.objects": 1e8, "workload.object_bytes": 1000, "cache.bytes": "26 GiB"})
     assert "26 GiB" in plan.summary

@@ -45,7 +45,7 @@ def test_each_example_system_has_a_cost(path):
 @pytest.mark.weekly
 def test_page_1_of_a_system_has_its_cost_and_draws_the_situation_of_its_finding():
     plan = shared_plan(SYSTEMS / "shop.toml")
-    first_page, rest = html.unescape(page(plan, plan.ask)).replace("\N{NO-BREAK SPACE}", " ").split("</header>")
+    first_page, rest = html.unescape(page(plan, plan._ask)).replace("\N{NO-BREAK SPACE}", " ").split("</header>")
     assert says(first_page, snapshot("Fails with one node down"))
     assert "(peak, 1 node down)</figcaption>" in first_page
     assert says(first_page, snapshot("Recommendation: Use {} nodes for reviews, {} nodes for mailer."), 5, 5)
@@ -68,7 +68,7 @@ def test_page_1_of_a_growing_plan_says_how_its_history_was_read_and_when_it_exce
 
 @pytest.mark.slow
 def test_the_cache_of_a_growing_plan_is_a_dated_comparison_without_a_second_cost_of_the_same_nodes(growing):
-    section = question_section(QUESTIONS["cache-size"], growing.ask, growing.evaluate())
+    section = question_section(QUESTIONS["cache-size"], growing._ask, growing.evaluate())
     assert (section.status, section.action, section.frame) == (Status.COMPARISON, None, None)
     assert re.search(r"It is sized for the load until \w+ 20\d\d", section.decision)
     text = " ".join([section.decision, *section.reasons])
@@ -78,7 +78,7 @@ def test_the_cache_of_a_growing_plan_is_a_dated_comparison_without_a_second_cost
 
 @pytest.mark.weekly
 def test_an_action_of_a_growing_plan_leaves_the_size_to_the_recommendation(growing):
-    section = question_section(QUESTIONS["recovery"], growing.ask, growing.evaluate())
+    section = question_section(QUESTIONS["recovery"], growing._ask, growing.evaluate())
     assert (section.status, section.action.text) == (Status.UNSTATED, "Use a retry budget in the clients.")
     assert "nodes" not in section.decision
 
@@ -112,7 +112,7 @@ def test_a_fix_beyond_the_budget_is_the_first_action_without_being_called_enough
 
 def test_notes_that_name_keys_move_to_the_appendix_whole():
     plan = small_plan().replace(nodes=12)
-    section = question_section(QUESTIONS["moving-data"], plan.ask, plan.evaluate())
+    section = question_section(QUESTIONS["moving-data"], plan._ask, plan.evaluate())
     moved = with_keys_moved(section)
     assert any("workload.object_bytes" in note for note in moved.key_notes)
     assert sorted([*moved.reasons, *moved.notes, *moved.key_notes]) == sorted([*section.reasons, *section.notes])

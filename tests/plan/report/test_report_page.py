@@ -225,7 +225,7 @@ def test_contrast_is_enough_in_light_and_in_dark(written):
 @pytest.mark.slow
 def test_a_missing_input_affects_only_its_own_question():
     plan = shared_plan(ROOT / "data" / "designs" / "product_catalogue.toml").replace(takeover=None)
-    part = question_section(QUESTIONS["failover"], plan.ask, plan.evaluate())
+    part = question_section(QUESTIONS["failover"], plan._ask, plan.evaluate())
     assert "set placement.takeover" in part.decision
     assert part.frame is None
-    assert question_section(QUESTIONS["headroom"], plan.ask, plan.evaluate()).frame is not None
+    assert question_section(QUESTIONS["headroom"], plan._ask, plan.evaluate()).frame is not None

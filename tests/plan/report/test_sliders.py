@@ -41,7 +41,7 @@ def test_a_log_has_sliders_for_what_fills_its_disks_and_none_for_a_cache():
     usage = 20e6 * 86_400 * 3 / (6 * 4e12)  # three copies of a day's ingest on six disks
     for key, factor in {"cluster.disk": 0.1, "workload.retention": 10}.items():
         change = controls[key].change(controls[key].values[-1][1])
-        checks = plan.with_values(change).evaluate().checks.to_frame().set_index("target")
+        checks = plan.replace(**change).evaluate().checks.to_frame().set_index("target")
         assert checks["value"]["disk"] == pytest.approx(factor * usage, rel=0.01)
 
 

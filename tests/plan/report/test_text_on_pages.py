@@ -54,7 +54,7 @@ def test_a_notebook_shows_the_text(text):
 def test_the_report_shows_the_text():
     text = r"$\nofunction$ \(x\) $5 and $6 a_b^c <b>bold</b> &amp; \$x\$ %"
     found = plan(text)
-    assert f"{text}: " in "".join(Words(page(found, found.ask)).pieces)
+    assert f"{text}: " in "".join(Words(page(found, found._ask)).pieces)
 
 
 @pytest.mark.slow(after=1)
@@ -101,7 +101,7 @@ def test_pictures_of_answers_show_names_in_full(question):
         events={name: 2.0},
         cache={"objects": 10_000},
         **led,
-    ).ask(question)
+    )._ask(question)
     for ax in filter(None, [answer.plot(), *(part.plot() for part in answer.parts.values() if hasattr(part, "plot"))]):
         ax.figure.canvas.draw()
         assert not any(is_math_text(each.get_text()) for each in ax.findobj(Text))
@@ -112,7 +112,7 @@ def test_pictures_of_answers_show_names_in_full(question):
 
 
 def test_a_long_title_is_no_wider_than_its_picture():
-    ax = plan("A name").with_values({"title": "A name of many words, " * 8}).evaluate().plot()
+    ax = plan("A name").replace(**{"title": "A name of many words, " * 8}).evaluate().plot()
     ax.figure.canvas.draw()
     assert ax._left_title.get_window_extent().x1 < ax.figure.bbox.x1
     assert ax.get_position().width > 0.4

@@ -121,7 +121,7 @@ def test_the_report_shows_the_alternatives_as_text(tmp_path):
 
 
 def shop(**values):
-    return Plan.of(**tomllib.loads(SHOP)).with_values(values)
+    return Plan.of(**tomllib.loads(SHOP)).replace(**values)
 
 
 def test_regions_apply_to_components_without_their_own():
@@ -148,13 +148,13 @@ def test_a_queue_in_each_region_or_stretched():
 
 def test_default_round_trips_and_the_split_of_replicas():
     tables = tomllib.loads(CLUSTER)
-    plan = Plan.of(**tables).with_values({"cluster.regions": TWO, "placement.replicas": 3, "consistency": "QUORUM"})
+    plan = Plan.of(**tables).replace(**{"cluster.regions": TWO, "placement.replicas": 3, "consistency": "QUORUM"})
     assert plan.design.trip("us-west-2") == pytest.approx(0.0725)
     assert "cluster.round_trips" in [default.key for default in plan.assumed]
     assert re.search(
         r"2 \+ 1 .*reach a quorum .*us-west-2\. The quorum is lost if us-east-1 fails", " ".join(plan.notes)
     )
-    own = plan.with_values({"cluster.round_trips": [{"between": TWO[::-1], "seconds": 0.06}]})
+    own = plan.replace(**{"cluster.round_trips": [{"between": TWO[::-1], "seconds": 0.06}]})
     assert own.design.trip("us-west-2") == pytest.approx(0.06)
 
 

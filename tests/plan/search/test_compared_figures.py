@@ -33,30 +33,32 @@ def store(**tables):
 def test_a_cluster_is_compared_at_its_peak():
     for option, nodes, load in zip(compare(store(), nodes=[4, 6]).options, (4, 6), (0.6, 0.4), strict=True):
         read = 0.01 * LN_100 / (1 - load)
-        assert option.figures.p99 == pytest.approx({"read": read, "write": 3 * read}, rel=0.01)
+        assert option._record.figures.p99 == pytest.approx({"read": read, "write": 3 * read}, rel=0.01)
         assert (option.nodes, option.cost, option.headroom) == pytest.approx(
             (nodes, 700 * nodes, 0.75 / load - 1), 0.01
         )
-        assert (option.figures.availability, option.figures.downtime) == pytest.approx((0.998, 0.002 * 31_557_600))
+        assert (option._record.figures.availability, option._record.figures.downtime) == pytest.approx(
+            (0.998, 0.002 * 31_557_600)
+        )
         row = figures(option.plan.design, option.plan.workload, option.plan.targets)
         assert list(row.values()) == pytest.approx([700 * nodes, load, read, 3 * read, 0, 0.002], rel=0.01)
 
 
 def test_only_the_sides_that_have_requests_are_compared():
-    assert [list(option.figures.p99) for option in compare(store(), read_fraction=[0, 1]).options] == [
+    assert [list(option._record.figures.p99) for option in compare(store(), read_fraction=[0, 1]).options] == [
         ["write"],
         ["read"],
     ]
 
 
 def test_hit_ratios_are_shown_where_they_differ():
-    plan = store().with_values({"workload.objects": 1e6, "cache.objects": 1e5, "cache.policy": "lfu"})
+    plan = store().replace(**{"workload.objects": 1e6, "cache.objects": 1e5, "cache.policy": "lfu"})
     table = compare(plan, **{"cache.objects": [2e5, 7e5]}).in_words.set_index("option")
     assert table.loc["hit ratio"].tolist() == ["20%", "70%"]
 
 
 def test_the_frame_and_the_json_have_the_hit_ratio():
-    cached = store().with_values({"workload.objects": 1e6, "cache.objects": 2e5, "cache.policy": "lfu"})
+    cached = store().replace(**{"workload.objects": 1e6, "cache.objects": 2e5, "cache.policy": "lfu"})
     comparison = compare({"plain": store(), "cached": cached})
     assert comparison.to_frame().hit_ratio.tolist() == pytest.approx([0, 0.2])
     caches = [option["caches"] for option in comparison.to_dict()["options"]]
@@ -75,9 +77,9 @@ def test_a_system_is_compared_at_its_peak_by_its_worst_request():
         },
     )
     (option,) = compare(plan).options
-    assert option.figures.p99["page"] == pytest.approx(LN_100 / 40, rel=0.03)
-    assert (option.nodes, option.cost, option.figures.availability) == pytest.approx((1, 900, 0.996))
-    assert option.figures.region_failure == (0, math.inf)
+    assert option._record.figures.p99["page"] == pytest.approx(LN_100 / 40, rel=0.03)
+    assert (option.nodes, option.cost, option._record.figures.availability) == pytest.approx((1, 900, 0.996))
+    assert option._record.figures.region_failure == (0, math.inf)
 
 
 @pytest.mark.parametrize(
@@ -115,7 +117,7 @@ def test_a_queue_gets_a_broker_for_each_replica(replicas, keys):
 @pytest.mark.parametrize(("most_nodes", "nodes"), [(None, 24), (20, 18)])
 def test_what_nodes_cannot_fix_is_judged_with_four_times_the_nodes_for_the_load(most_nodes, nodes):
     plan = store(targets={"utilisation": 0.45, "read_p99": 0.02})
-    plan = plan.with_values({"cluster.nodes": 3, "cluster.zones": 3, "placement.most_nodes": most_nodes})
+    plan = plan.replace(**{"cluster.nodes": 3, "cluster.zones": 3, "placement.most_nodes": most_nodes})
     check = remaining_failure(plan._model)
     assert (check.target.metric.name, check.model.design.nodes) == ("read_p99", nodes)
 

@@ -74,11 +74,11 @@ def test_the_table_has_guarantees_and_the_parts_of_the_cost(three_stores):
 
 
 def test_no_availability_is_claimed_beyond_an_sla_or_within_a_failover(three_stores):
-    assert three_stores.options[2].figures.availability > 0.99995  # Aurora's SLA is 99.99%
+    assert three_stores.options[2]._record.figures.availability > 0.99995  # Aurora's SLA is 99.99%
     assert "availability" not in three_stores.decision
     plan = Plan.of(system="postgresql", workload={"rate": 100}, cluster={"nodes": 4, "machine": "m6i.large"})
-    comparison = plan.with_values({"risks.down": {"node": 0.005, "zone": 0}}).compare(nodes=[4, 5])
-    downtimes = [(1 - option.figures.availability) * 365.25 * 86_400 for option in comparison.options]
+    comparison = plan.replace(**{"risks.down": {"node": 0.005, "zone": 0}}).compare(nodes=[4, 5])
+    downtimes = [(1 - option._record.figures.availability) * 365.25 * 86_400 for option in comparison.options]
     assert downtimes[1] < downtimes[0]
     assert downtimes == pytest.approx([24 * plan.design.takeover] * 2, rel=0.01)
     assert "availability" not in comparison.decision

@@ -27,7 +27,7 @@ NODE_FAILURES = {"risks.down": {"node": 0.01, "zone": 0.01}}
 
 
 def plan_with(keys):
-    return Plan.of(**ONE_REGION).with_values(keys)
+    return Plan.of(**ONE_REGION).replace(**keys)
 
 
 def ruled_out(keys, choice=RESIZES):

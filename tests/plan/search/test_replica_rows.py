@@ -31,7 +31,7 @@ def row(comparison, label):
 
 def test_each_row_applied_to_the_plan_has_its_figures(ledger, factors):
     for figures in factors.to_frame().itertuples():
-        plan = ledger.with_values(figures.changes)
+        plan = ledger.replace(**figures.changes)
         evaluation = plan.evaluate()
         assert (evaluation.holds, plan.design.nodes) == (figures.holds, figures.evaluated_nodes)
         assert (evaluation.availability, evaluation.cost) == (figures.availability, figures.evaluated_cost)
@@ -70,7 +70,7 @@ def test_the_notes_say_which_ring_is_meant(ledger, factors):
 
 def test_a_write_p99_has_one_digit_until_writes_are_observed_at_its_level(ledger, factors):
     assert all(re.fullmatch(r"~[1-9]0* ms", cell) for cell in row(factors, "write p99"))
-    observed = ledger.with_values({"observed.write_p99": "4.2 ms", "targets.write_p99": "40 ms"})
+    observed = ledger.replace(**{"observed.write_p99": "4.2 ms", "targets.write_p99": "40 ms"})
     levels = observed.compare(**{"consistency.writes": ["LOCAL_QUORUM", "ALL"]})
     assert [cell.startswith("~") for cell in row(levels, "write p99")] == [False, True]
     assert "(measure observed.write_p99 at this write level)" in "".join(levels.notes)

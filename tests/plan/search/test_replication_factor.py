@@ -142,7 +142,7 @@ def test_a_comparison_gives_the_assumed_downtimes_even_without_a_target():
     notes = " ".join(plan.compare(**regions).notes)
     assert says(notes, snapshot("{} for a node and {} for a zone"), "0.5%", "0.01%")
     assert "never to fail" in notes
-    stated_notes = " ".join(plan.with_values({"risks.down.region": "0.02%"}).compare(**regions).notes)
+    stated_notes = " ".join(plan.replace(**{"risks.down.region": "0.02%"}).compare(**regions).notes)
     assert "0.02% for a region" in stated_notes
     assert "never to fail" not in stated_notes
 
@@ -211,12 +211,12 @@ def test_a_review_names_a_lost_guarantee(tmp_path, text, change, loss):
 def test_asynchronous_replication_has_its_drawback_and_the_level_without_it():
     answer = plan_of("postgresql").consistency()
     assert says(answer.to_frame()["drawback"][0], snapshot("can lose acknowledged writes"))
-    assert says(answer.other, snapshot("the primary, {} synchronous standby"), 1)
+    assert says(answer._other, snapshot("the primary, {} synchronous standby"), 1)
 
 
 def test_a_synchronous_standby_is_not_given_up_for_latency():
     answer = plan_of("rds", nodes=2, zones=2, machine="db.m6i.2xlarge", rate=300).consistency()
-    assert (answer.change, answer.today.stored) == ({}, 2)
+    assert (answer.change, answer._analysis.current.stored) == ({}, 2)
 
 
 growing_indices = pytest.mark.parametrize(

@@ -202,6 +202,6 @@ def test_each_scenario_pays_for_its_own_data(volume):
     objects = scenarios.drawn["workload.objects"]
     nodes = sizes.nodes[0, objects.argmax()]
     assert nodes == (math.ceil(objects.max() / (0.9 * 4e8)) if volume else 1)  # by default, a disk fills to 90%
-    certain = plan.with_values({"workload.objects": round(objects.max()), "cluster.nodes": int(nodes)})
+    certain = plan.replace(**{"workload.objects": round(objects.max()), "cluster.nodes": int(nodes)})
     cost = sizes.node_prices[0] * nodes + sizes.other_costs[0, objects.argmax()]
     assert cost == pytest.approx(certain.evaluate().cost, rel=0.001)

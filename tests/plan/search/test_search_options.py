@@ -26,7 +26,7 @@ def slow_volumes(**changes):
         },
         cluster={"nodes": 3, "zones": 3, "machine": "r7i.4xlarge", "disk": "800 GB", "iops": 4_000},
         targets=TARGETS,
-    ).with_values(changes)
+    ).replace(**changes)
 
 
 def small_cluster(**changes):
@@ -36,7 +36,7 @@ def small_cluster(**changes):
         workload={"rate": 1_500, "read_fraction": 0.8, "objects": 5e7, "object_bytes": 500, "alpha": 0.9},
         cluster={"nodes": 3, "zones": 3, "machine": "m5.2xlarge"},
         targets=TARGETS,
-    ).with_values(changes)
+    ).replace(**changes)
 
 
 @pytest.fixture(scope="module")

@@ -37,7 +37,7 @@ def cells(comparison, label):
 def test_five_replicas_get_the_larger_machine_in_unequal_regions(plan, five):
     assert five.changes["cluster.regions"] == dict(zip(REGIONS, (3, 2, 1), strict=True))
     assert five.changes["cluster.machine"] == "m6i.4xlarge"
-    applied = plan.with_values(five.changes).evaluate()
+    applied = plan.replace(**five.changes).evaluate()
     assert applied.holds
     assert applied.cost == five.cost == pytest.approx(36_193, rel=0.01)
 
@@ -63,14 +63,14 @@ def test_each_option_has_its_own_size_and_names_its_hardware(plan, five):
     ids=["one region", "list", "mongodb"],
 )
 def test_a_layout_that_follows_from_its_total_keeps_todays_machine(plan, change, nodes, cost):
-    (option,) = plan.with_values(change).compare(replicas=[5], sized=True).options
+    (option,) = plan.replace(**change).compare(replicas=[5], sized=True).options
     assert (option.nodes, option.plan.design.machine) == (nodes, "m6i.2xlarge")
     assert option.cost == pytest.approx(cost, rel=0.01)
 
 
 @pytest.mark.slow
 def test_the_table_names_the_regions_only_if_they_differ(plan):
-    plan = plan.with_values({"workload.alpha": 0, "targets.read_p95": None, "targets.tolerate": None})
+    plan = plan.replace(**{"workload.alpha": 0, "targets.read_p95": None, "targets.tolerate": None})
     sizes = [dict(zip(REGIONS, nodes, strict=True)) for nodes in ((6, 6, 6), (9, 6, 3))]
     assert cells(plan.compare(**{"cluster.regions": sizes}), "cluster.regions") == ["6 + 6 + 6", "9 + 6 + 3"]
     orders = [sizes[0], dict(reversed(sizes[0].items()))]

@@ -47,7 +47,7 @@ def test_each_case_needs_what_its_evaluation_recommends(sized):
     ],
 )
 def test_a_failing_case_says_why(values, cause):
-    slow, fast = SHOP.with_values(values).compare(growth=["10%", "60%"]).reasons
+    slow, fast = SHOP.replace(**values).compare(growth=["10%", "60%"]).reasons
     assert "fails" not in slow
     assert fast.endswith(f"It fails as it is: {cause}.")
 
@@ -66,7 +66,7 @@ def test_lasting_longer_is_a_gain():
 
 
 def test_the_size_of_an_event_is_part_of_the_workload():
-    plan = SHOP.with_values({"events.Sale": {"times": 2, "in": "5 months"}})
+    plan = SHOP.replace(**{"events.Sale": {"times": 2, "in": "5 months"}})
     assert "no option is chosen" in plan.compare(**{"events.Sale.times": [1.5, 2]}).title
 
 

@@ -104,7 +104,7 @@ def test_three_replicas_instead_of_five_are_a_warning_on_github(tmp_path):
 def test_two_failed_nodes_need_five_replicas_and_not_level_one(text):
     plan = plan_from(text, tolerate="2 nodes")
     for option in (plan.evaluate().recommended, plan.replicas_and_zones().options[0]):
-        design = plan.with_values(option.change).design
+        design = plan.replace(**option.change).design
         assert (design.replicas, design.zones, design.consistency) == (5, 4, plan.design.consistency)
 
 
@@ -156,10 +156,10 @@ def keeps_writes(plan, changed):
 def test_no_recommendation_for_a_starter_loses_writes_that_a_listed_option_keeps(system):
     starter = Plan.of(**tomllib.loads(starter_plan("db", system, datetime.date(2026, 12, 1)))).replace(growth=0)
     if starter.design.placing.ships_after_flush:
-        starter = starter.with_values({"consistency.writes": "sync"})
+        starter = starter.replace(**{"consistency.writes": "sync"})
     for change in ({"tolerate": "2 nodes"}, {"availability": "99.999%"}, {"peak": 4}):
         plan = starter.replace(**change)
-        options = {option.label: plan.with_values(option.change) for option in plan.evaluate().options}
+        options = {option.label: plan.replace(**option.change) for option in plan.evaluate().options}
         safe_labels = [label for label, changed in options.items() if keeps_writes(plan, changed)]
         if safe_labels:
             assert safe_labels[0] == next(iter(options)), change
@@ -221,7 +221,7 @@ def test_only_a_plan_that_must_survive_a_region_keeps_its_writes_through_one(tmp
     assert plan_from(text).compare(consistency=["LOCAL_QUORUM", "QUORUM"], sized=True).best == f"consistency {level}"
     store = {"system": "cassandra", "nodes": 18, "consistency": "QUORUM"}
     system = system_with(store, regions=REGIONS, targets={"tolerate": tolerate})
-    cheaper = system.with_values({"db.consistency": "LOCAL_QUORUM", "db.nodes": 9})
+    cheaper = system.replace(**{"db.consistency": "LOCAL_QUORUM", "db.nodes": 9})
     assert compare({"QUORUM": system, "LOCAL_QUORUM": cheaper}).best == level
 
 
@@ -234,7 +234,7 @@ def test_the_fix_and_the_optimum_give_a_fourth_server_its_own_zone():
     system = system_with(SYNCHRONOUS, targets={"tolerate": "2 nodes"})
     for plan, table in (
         (cluster, "cluster"),
-        (cluster.with_values({"explore.machine": ["i4i.*"]}), "cluster"),
+        (cluster.replace(**{"explore.machine": ["i4i.*"]}), "cluster"),
         (system, "stores.db"),
         (system.replace(explore={"api.capacity": [2000, 4000]}), "stores.db"),
     ):
@@ -261,8 +261,8 @@ def test_a_search_passes_over_cheaper_designs_that_lose_writes(rate):
         assert result.change.keys() == {"cluster.nodes"}
         assert says(str(result), snapshot("A cheaper design can lose acknowledged writes"))
         assert "Cheapest" not in result.title
-    assert plan.with_values({"consistency": "ONE"}).optimize().change["placement.replicas"] == 1
-    assert plan.with_values({"explore.replicas": [1]}).optimize().change["placement.replicas"] == 1
+    assert plan.replace(**{"consistency": "ONE"}).optimize().change["placement.replicas"] == 1
+    assert plan.replace(**{"explore.replicas": [1]}).optimize().change["placement.replicas"] == 1
 
 
 @pytest.mark.slow

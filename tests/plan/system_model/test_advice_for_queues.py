@@ -40,9 +40,9 @@ def test_the_fix_gives_each_component_its_minimum_nodes_and_partitions():
         "queues.events.partitions": 86,
         "queues.events.nodes": 10,
     }
-    assert plan.with_values(advised_change(found)).evaluate().holds
+    assert plan.replace(**advised_change(found)).evaluate().holds
     for key, number in advised_change(found).items():
-        assert not plan.with_values(advised_change(found) | {key: number - 1}).evaluate().holds
+        assert not plan.replace(**(advised_change(found) | {key: number - 1})).evaluate().holds
 
 
 @pytest.mark.slow
@@ -59,7 +59,7 @@ def test_more_replicas_are_combined_with_sizes():
     plan = tracking(tolerate=["node", "zone"])
     change = advised_change(plan.evaluate())
     assert change["queues.events.replicas"] == 5  # of 4, a zone has 2
-    assert plan.with_values(change).evaluate().holds
+    assert plan.replace(**change).evaluate().holds
 
 
 def test_the_fix_adds_queue_replicas_and_consumer_nodes_together():
@@ -82,23 +82,23 @@ def test_the_fix_adds_queue_replicas_and_consumer_nodes_together():
     assert failure(answer) == overloaded("log", "a node lost", math.inf)
     assert advised_change(answer)["services.auditor.nodes"] == 4
     assert advised_change(answer)["queues.log.replicas"] == 3
-    assert plan.with_values(advised_change(answer)).evaluate().holds
+    assert plan.replace(**advised_change(answer)).evaluate().holds
 
 
 def test_a_disk_can_be_full_first():
     """4 TB of each of 3 brokers hold 48 segments and 7,617 events/s; 48 partitions are read at 48,000/s."""
     found = tracking().headroom()
-    assert found.numbers["component"] == "events (disk)"
-    assert found.numbers["times_the_peak"] == pytest.approx((12e12 - 144 * 2**30) / (20_000 * 2000 * 3 * 86_400 * 3))
+    assert found._numbers["component"] == "events (disk)"
+    assert found._numbers["times_the_peak"] == pytest.approx((12e12 - 144 * 2**30) / (20_000 * 2000 * 3 * 86_400 * 3))
     roomy = tracking(disk="40 TB")
-    numbers = roomy.headroom().numbers
+    numbers = roomy.headroom()._numbers
     assert numbers["component"] == "indexer"
     assert (numbers["requests_per_s"], numbers["times_the_peak"]) == pytest.approx((48_000, 0.8), rel=1e-4)
 
 
 def test_broker_disk_space_limits_the_headroom():
     """Segments take 4.6% of 15 brokers, and the mean load 51.8%: 45.4% more fills them to Kafka's 80%."""
-    found = tracking(nodes=15, partitions=860).with_values({"services.web.nodes": 90, "services.indexer.nodes": 90})
+    found = tracking(nodes=15, partitions=860).replace(**{"services.web.nodes": 90, "services.indexer.nodes": 90})
     assert found.evaluate()._finding == ("All targets met. Headroom: 45% (limit: fullest disk of events at peak).")
 
 
@@ -106,7 +106,7 @@ def test_broker_disk_space_limits_the_headroom():
 def test_overload_at_peak_is_not_blamed_on_retries():
     found = tracking().recovery()
     assert says(found.decision, snapshot("even without an outage"))
-    assert found.numbers["runs_up_to"] == pytest.approx(48_000, rel=1e-4)
+    assert found._numbers["runs_up_to"] == pytest.approx(48_000, rel=1e-4)
     assert "etries" not in " ".join((found.decision, *found.reasons))
 
 
@@ -122,7 +122,7 @@ def test_the_fix_raises_the_autoscaling_limit():
     found = plan.evaluate()
     assert advised_change(found) == {"services.mailer.scale.max_replicas": 18, "queues.stream.shards": 72}
     assert says(found._advice_sentences, snapshot("an autoscaling limit of {} nodes for mailer (now {})"), 18, 10)
-    assert plan.with_values(advised_change(found)).evaluate().holds
+    assert plan.replace(**advised_change(found)).evaluate().holds
 
 
 @pytest.mark.slow

@@ -212,13 +212,13 @@ def test_a_forecast_costs_what_its_advice_on_reservations_costs():
     plan = Plan.of(system="cassandra", workload=GROWING, cluster=cluster, targets={"utilisation": 0.7})
     machine = plan.design.node.machine
     forecast = plan.forecast(on_demand=machine.on_demand / machine.reserved)
-    reserved = forecast.numbers["reserved_nodes"]
+    reserved = forecast._numbers["reserved_nodes"]
     on_demand = sum(max(nodes - reserved, 0) for nodes in forecast.to_frame()["nodes"]) / 12
     in_service = sum(min(nodes, reserved) for nodes in forecast.to_frame()["nodes"]) / 12
     parts = forecast.to_dict()["cost_by_part"]
     assert on_demand > 0
     assert parts["nodes"] == pytest.approx(in_service * machine.reserved + on_demand * machine.on_demand)
-    assert forecast.numbers["cost"] == pytest.approx(parts["nodes"] + parts["traffic"])
+    assert forecast._numbers["cost"] == pytest.approx(parts["nodes"] + parts["traffic"])
     assert forecast.to_dict()["price_basis"] == ["3-year reserved", "on demand"]
     page = summary(plan.evaluate(), "")
     total = float(f"{plan.forecast().cost:.3g}")
@@ -231,7 +231,7 @@ def test_a_forecast_costs_what_its_advice_on_reservations_costs():
 def test_a_forecast_reserves_nothing_where_nothing_can_be_reserved():
     plan = Plan.of(system="msk", workload=GROWING, cluster={"nodes": 3, "zones": 3, "machine": "kafka.m5.2xlarge"})
     forecast = plan.forecast()
-    assert forecast.numbers["reserved_nodes"] is None
+    assert forecast._numbers["reserved_nodes"] is None
     assert forecast.to_dict()["cost_by_part"]["nodes"] == pytest.approx(plan.evaluate()._decision.bill.parts["nodes"])
 
 

@@ -144,7 +144,7 @@ def test_more_local_caches_bring_their_own_memory(trace):
     plan = plan.replace(**{"db.capacity": 9_000})
     verdict = plan.evaluate()
     assert advised_change(verdict) == {"caches.near.nodes": 8, "caches.near.hits.objects": 800}
-    advised = plan.with_values(advised_change(verdict))
+    advised = plan.replace(**advised_change(verdict))
     assert advised.evaluate().holds
     assert advised.system.parts["near"].hits == verdict._decision.fix.model.system.parts["near"].hits
 

@@ -38,10 +38,10 @@ def test_the_shop_misses_its_targets_with_a_zone_down(shop):
 def test_the_fix_meets_the_targets_and_is_minimal(shop):
     tables = {"services": {key.split(".")[1]: {"nodes": nodes} for key, nodes in advised_change(shop).items()}}
     plan = shared_plan(SHOP)
-    changed = plan.with_values({f"services.{name}.nodes": each["nodes"] for name, each in tables["services"].items()})
+    changed = plan.replace(**{f"services.{name}.nodes": each["nodes"] for name, each in tables["services"].items()})
     assert changed.evaluate().holds
     for key, nodes in advised_change(shop).items():  # one node fewer of any is not enough
-        assert not changed.with_values({key: nodes - 1}).evaluate().holds
+        assert not changed.replace(**{key: nodes - 1}).evaluate().holds
 
 
 def test_responses_of_the_shop():
@@ -97,8 +97,8 @@ def test_the_advice_asks_for_a_speedup_if_nodes_do_not_reduce_latency():
     answer = plan.evaluate()
     assert failure(answer) == ("GET /", "p99", "today", pytest.approx(0.092, rel=0.01))
     assert says(answer._advice_sentences, snapshot("web {} times as fast"), 10)
-    assert plan.with_values({"services.web.latency": "2 ms"}).evaluate().holds
-    assert not plan.with_values({"services.web.latency": "2.5 ms"}).evaluate().holds
+    assert plan.replace(**{"services.web.latency": "2 ms"}).evaluate().holds
+    assert not plan.replace(**{"services.web.latency": "2.5 ms"}).evaluate().holds
 
 
 def test_more_nodes_do_not_help_calls_to_every_node():
@@ -113,9 +113,9 @@ def test_more_nodes_do_not_help_calls_to_every_node():
     assert "1.01 times the capacity" in answer._advice_sentences
     assert advised_change(answer) == {}
     reads = {"requests.GET /item": {"rate": 90, "service": "index"}, "requests.GET /search.rate": 70}
-    both = plan.with_values(reads).evaluate()
+    both = plan.replace(**reads).evaluate()
     assert advised_change(both) == {"stores.index.nodes": 4}  # 70 + 90 / 4 are 92.5 of 100, and 70 + 90 / 3 are 100
-    assert plan.with_values(reads | advised_change(both)).evaluate().holds
+    assert plan.replace(**(reads | advised_change(both))).evaluate().holds
 
 
 def test_the_fix_adds_nodes_to_reduce_queueing_latency():
@@ -127,8 +127,8 @@ def test_the_fix_adds_nodes_to_reduce_queueing_latency():
     answer = plan.evaluate()
     assert says(answer._finding, snapshot("p99 of GET / is {} ms"), 461)
     ((key, nodes),) = advised_change(answer).items()
-    assert plan.with_values({key: nodes}).evaluate().holds
-    assert not plan.with_values({key: nodes - 1}).evaluate().holds
+    assert plan.replace(**{key: nodes}).evaluate().holds
+    assert not plan.replace(**{key: nodes - 1}).evaluate().holds
 
 
 @pytest.mark.parametrize(("now", "enough"), [(3, 5), (6, 9)])
@@ -141,8 +141,8 @@ def test_nodes_are_added_until_more_survive_a_zone_failure(now, enough):
     )
     answer = plan.evaluate()
     assert advised_change(answer) == {"services.api.nodes": enough}
-    assert plan.with_values(advised_change(answer)).evaluate().holds
-    assert not plan.with_values({"services.api.nodes": enough - 1}).evaluate().holds
+    assert plan.replace(**advised_change(answer)).evaluate().holds
+    assert not plan.replace(**{"services.api.nodes": enough - 1}).evaluate().holds
     assert plan.optimize().best.system.parts["api"].nodes == enough
 
 
@@ -157,7 +157,7 @@ def test_many_components_grow_together():
     )
     answer = plan.evaluate()
     assert "p99 of GET / is 8" in answer._finding
-    assert plan.with_values(advised_change(answer)).evaluate().holds
+    assert plan.replace(**advised_change(answer)).evaluate().holds
     assert all(nodes < 20 for nodes in advised_change(answer).values())
 
 
@@ -289,7 +289,7 @@ def test_tail_latency_uses_the_highest_load_that_is_served():
         "More than 1% of GET /product requests fail with one zone down: "
         'service "reviews" is overloaded at 112% of its capacity.'
     )
-    never = shared_plan(SHOP).with_values({"services.web.nodes": 1, "requests.GET /product.rate": 1_160}).tail_latency()
+    never = shared_plan(SHOP).replace(**{"services.web.nodes": 1, "requests.GET /product.rate": 1_160}).tail_latency()
     assert never.decision == "More than 1% of GET /product requests fail at the mean load"
     assert never.reasons[-1] == 'Service "web" is overloaded at 150% of its capacity.'
 
@@ -312,9 +312,9 @@ def test_parallel_calls_are_named_together_as_the_cause():
     answer, found = plan.evaluate(), plan.tail_latency()
     assert ends_with(answer._finding, snapshot("The parallel calls to a and b account for {} of this latency."), "76%")
     assert says(answer._advice_sentences, snapshot("a and b {} times as fast"), 2)
-    assert (found.numbers["component"], found.numbers["p99"]) == ("a and b", pytest.approx(0.0792, rel=0.005))
+    assert (found._numbers["component"], found._numbers["p99"]) == ("a and b", pytest.approx(0.0792, rel=0.005))
     assert found.to_frame()["component"].tolist() == ["a and b", "c", "web", "a", "b"]
-    alone = plan.with_values({"services.a.latency": "1 ms"}).tail_latency()
+    alone = plan.replace(**{"services.a.latency": "1 ms"}).tail_latency()
     assert ends_with(alone.decision, snapshot("Most of that time is spent in b"))
 
 
@@ -326,7 +326,7 @@ def test_an_outage_is_explained():
     assert answer._decision.failure.measured.resource == "threads"
     assert answer._finding.startswith('Fails: service "push" is overloaded')
     assert advised_change(answer) == {"services.push.nodes": 4}
-    assert outage.with_values({"stores.storage.latency": "60 ms"}).evaluate().holds
+    assert outage.replace(**{"stores.storage.latency": "60 ms"}).evaluate().holds
 
 
 @pytest.mark.parametrize(("threads", "web_nodes", "busiest"), [(None, 2, "web"), (None, 4, "api"), (9, 6, "api")])
@@ -363,7 +363,7 @@ def test_the_summary_of_the_best_design_is_no_warning():
 def test_exhausted_threads_do_not_lower_the_reported_capacity(rate, nodes):
     """50 threads of a node are held for 604 ms each: 82.8 requests/s."""
     outage = shared_plan(ROOT / "data/systems/slow_storage.toml")
-    plan = outage.with_values({"services.push.nodes": nodes, "requests.GET /destinations.rate": rate})
+    plan = outage.replace(**{"services.push.nodes": nodes, "requests.GET /destinations.rate": rate})
     found = plan.headroom().to_frame().set_index("down")
     assert found["full_first"].tolist() == ["push (threads)"] * 3
     assert found["requests_per_s"]["nothing"] == pytest.approx(82.8 * nodes, rel=0.02)
@@ -425,8 +425,8 @@ def test_a_store_grows_by_its_shards_or_zones(store, step):
     )
     ((key, nodes),) = advised_change(plan.evaluate()).items()
     assert (nodes - store["nodes"]) % step == 0
-    assert plan.with_values({key: nodes}).evaluate().holds
-    assert not plan.with_values({key: nodes - step}).evaluate().holds
+    assert plan.replace(**{key: nodes}).evaluate().holds
+    assert not plan.replace(**{key: nodes - step}).evaluate().holds
     assert plan.optimize().best.holds
 
 
@@ -440,8 +440,8 @@ def test_a_system_that_costs_too_much():
     answer = plan.evaluate()
     assert failure(answer) == ("", "cost", "today", 18_000)
     assert (advised_change(answer), answer._decision.fix.model.cost) == ({"services.web.nodes": 3}, 9_000)
-    assert plan.with_values(advised_change(answer)).evaluate().holds
-    cheap = plan.with_values({"targets.cost": 5_000})
+    assert plan.replace(**advised_change(answer)).evaluate().holds
+    cheap = plan.replace(**{"targets.cost": 5_000})
     assert (advised_change(cheap.evaluate()), cheap.evaluate()._decision.search.over_budget.model.cost) == ({}, 9_000)
     assert ends_with(
         cheap.explore().title, snapshot("{} nodes (now {}) are enough to meet all targets except the cost"), 3, 6
@@ -487,7 +487,7 @@ def test_overloaded_workers_are_blamed_before_exhausted_threads():
     assert failure(answer) == overloaded("db", "today", 4 / 3)
     assert answer._decision.failure.measured.resource == ""
     assert advised_change(answer) == {"stores.db.zones": 3, "stores.db.nodes": 3}
-    assert plan.with_values(advised_change(answer)).evaluate().holds
+    assert plan.replace(**advised_change(answer)).evaluate().holds
 
 
 @pytest.mark.slow
@@ -514,4 +514,4 @@ def test_the_advice_covers_all_components_if_one_store_needs_faster_nodes():
     for part in ("6 nodes for seats", "5 nodes for shop", "catalog: use nodes with 1.6 times the capacity"):
         assert part in answer._advice_sentences
     fixed = {"stores.seats.nodes": 6, "services.shop.nodes": 5, "stores.catalog.capacity": 1_600}
-    assert plan.with_values(fixed).evaluate().holds
+    assert plan.replace(**fixed).evaluate().holds

@@ -81,7 +81,7 @@ def test_prices_and_memory_agree_with_the_published_classes():
 )
 def test_a_class_and_its_ec2_name_have_the_products_price(system, name, ec2_name, nodes, hourly_price):
     by_class = plan(system, name, nodes=nodes, pricing="on-demand")
-    by_ec2_name = by_class.with_values({"cluster.machine": ec2_name})
+    by_ec2_name = by_class.replace(**{"cluster.machine": ec2_name})
     assert by_class.design.price == pytest.approx(8760 * hourly_price, rel=0.01)
     assert replace(by_ec2_name.design.node.machine, name=name) == by_class.design.node.machine
     assert by_class.design.node.machine.offered
@@ -92,7 +92,7 @@ def test_elasticache_holds_only_maxmemory():
     assert cache.design.disk == pytest.approx(14_037_181_030, rel=1e-4)
     assert cache.evaluate().model.fullest_disk == pytest.approx(11e6 * 1220 / (0.75 * 14_037_181_030), abs=0.01)
     assert not cache.evaluate().holds
-    assert cache.with_values({"system": "redis"}).evaluate().holds
+    assert cache.replace(**{"system": "redis"}).evaluate().holds
 
 
 def test_a_class_has_the_limits_of_its_hardware():
@@ -149,7 +149,7 @@ def test_a_stated_price_or_price_list_wins(tmp_path):
 @pytest.mark.parametrize(("system", "name"), [("msk", "kafka.m5.large"), ("documentdb", "db.r5.large")])
 def test_a_product_without_reservations_is_priced_on_demand(system, name):
     reserved = plan(system, name, nodes=3)
-    assert reserved.design.price == reserved.with_values({"cluster.pricing": "on-demand"}).design.price
+    assert reserved.design.price == reserved.replace(**{"cluster.pricing": "on-demand"}).design.price
     assert reserved.design.node.price_kind == "on demand"
     assert f"has no reserved nodes, so {name} is priced on demand" in " ".join(reserved.evaluate()._note_texts)
 
@@ -182,7 +182,7 @@ def test_components_of_a_system_use_their_products_classes():
     assert prices == pytest.approx({"web": 1, "sessions": 0.45 * 1918, "events": 1840, "db": 1883}, rel=0.01)
     assert says(" ".join(system.notes), snapshot("Amazon MSK has no reserved nodes"))
     assert says(
-        " ".join(system.with_values({"queues.events.machine": "i4i.large"}).notes), snapshot("is not a known class")
+        " ".join(system.replace(**{"queues.events.machine": "i4i.large"}).notes), snapshot("is not a known class")
     )
 
 
@@ -196,7 +196,7 @@ def test_a_burstable_machine_is_judged_by_its_mean_load(peak):
     assert evaluation._decision.planned.max_load(
         evaluation._decision.planned.target("utilisation"), evaluation._decision.planned.demand.at_peak
     ) == (pytest.approx(peak * 0.7 / max(0.5, 0.1 * peak)))
-    assert not database.with_values({"workload.rate": 300}).evaluate().holds
+    assert not database.replace(**{"workload.rate": 300}).evaluate().holds
 
 
 @pytest.mark.parametrize("rate", [250, 300])
@@ -221,7 +221,7 @@ def test_redis_may_use_the_credits_of_both_cores():
 @pytest.mark.slow
 def test_aurora_gets_a_larger_writer():
     aurora = plan("aurora", "db.r6g.2xlarge", rate=20_000, reads=0.4, objects=2e9, size="500 B", alpha=0.7)
-    evaluation = aurora.with_values({"targets.tolerate": "zone"}).evaluate()
+    evaluation = aurora.replace(**{"targets.tolerate": "zone"}).evaluate()
     assert evaluation._decision.fix.change["cluster.machine"] == "db.r6g.4xlarge"
     assert says(text_of(evaluation), snapshot("the writer handles every write"))
 
@@ -261,14 +261,14 @@ def test_no_search_goes_below_the_vendors_minimum():
     cassandra = plan("cassandra", "m6i.xlarge", nodes=6, rate=5000)
     designs = [cassandra.replace(**change).design for change in optimize_machines(cassandra).changes]
     assert min(design.node.usable_memory for design in designs) > 8e9
-    choices = cassandra.with_values({"explore.machine": ["c6g.large", "m6g.large"]})
+    choices = cassandra.replace(**{"explore.machine": ["c6g.large", "m6g.large"]})
     assert choices.optimize().change["cluster.machine"] == "c6g.large"
     assert says(" ".join(choices.notes), snapshot("c6g.large is below the advised minimum"))
 
 
 def test_a_pattern_for_every_family_skips_burstable_machines_and_estimated_prices():
     def candidates(machine, *patterns):
-        return plan("rds", machine).with_values({"explore.machine": list(patterns)}).space.machine
+        return plan("rds", machine).replace(**{"explore.machine": list(patterns)}).space.machine
 
     assert not {"db.t4g.large", "db.r8g.large"} & set(candidates("db.m5.large", "*"))
     assert {"db.t4g.large", "db.r8g.large"} <= set(candidates("db.m5.large", "t4g.*", "db.r8g.*"))

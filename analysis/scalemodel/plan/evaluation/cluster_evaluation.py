@@ -94,8 +94,6 @@ class Evaluation(Verdict[ClusterModel]):
     _unvaried: Decision[ClusterModel] | None = field(default=None, repr=False, kw_only=True)
     _origin: Caveats[Any] | None = field(default=None, repr=False, kw_only=True)
 
-    _documented_names = ("explain",)
-
     @cached_property
     def _planned(self) -> ClusterModel:
         """The cluster behind the planner's interface."""

@@ -3,7 +3,7 @@
 import math
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, ClassVar
+from typing import Any
 
 from ..._base.lazy import Axes, pd
 from ..._planner.checks import Target
@@ -84,7 +84,6 @@ class SystemEvaluation(Verdict[SystemModel]):
     _is_simulated: bool = field(default=True, repr=False, kw_only=True)
 
     _situations_across = True
-    _documented_names: ClassVar[tuple[str, ...]] = ("requests", "components")
 
     @property
     def name(self) -> str:  # type: ignore[override]

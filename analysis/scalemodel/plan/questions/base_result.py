@@ -4,7 +4,7 @@ from abc import abstractmethod
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import islice
-from typing import Any, ClassVar
+from typing import Any
 
 from ..._base.lazy import Axes
 from ..._base.reprs import short_repr
@@ -18,13 +18,12 @@ from ..evaluation.verdict import ALL_HINT
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..values.guesses import GUESSES
 from ..values.note import Note, of_kind, summary_texts, texts_of, updated
+from ..values.pickled import OfOneRelease
 from ..values.shape import brief, key_findings
-from ..values.taught import Taught
 from ..values.tradeoffs import tradeoffs
 from .advice import AnswerWording, advice_text, options_table, rival_clause
 from .analysis import Analysis, SubjectAnalysis
 from .answer_estimates import Gist, answer_estimates
-from .figure import from_analysis
 from .table_layout import wrap_text
 from .tables import ExtraTable, TitledTable, plain
 from .used_defaults import used_notes
@@ -32,7 +31,7 @@ from .used_defaults import used_notes
 MAX_ANSWER_LINES = 40
 
 
-class Result(Shown, Taught):
+class Result(Shown, OfOneRelease):
     """The answer to a question about a plan.
 
     The command line, the notebooks, the report and the JSON output all display this object. A subclass names its
@@ -52,22 +51,6 @@ class Result(Shown, Taught):
     _question = ""
     _ask: "Callable[[Any], Result] | None" = None  # answers the same question for another plan
     _wording: AnswerWording[Any] = AnswerWording(headline=lambda _: "")
-    _documented_names: ClassVar[tuple[str, ...]] = (  # `Taught` offers only these for tab completion
-        "applies",
-        "decision",
-        "reasons",
-        "recommended",
-        "options",
-        "table",
-        "parts",
-        "plot",
-        "to_frame",
-        "to_dict",
-    )
-
-    evaluation = from_analysis(Analysis.evaluation)
-    states = from_analysis(Analysis.states)
-    peak = from_analysis(Analysis.peak)
 
     @cached_property
     def _analysis(self) -> Analysis:
@@ -91,7 +74,7 @@ class Result(Shown, Taught):
         return self.options.recommended
 
     @property
-    def moves(self) -> list[str]:
+    def _moves(self) -> list[str]:
         """The kinds of change that the question tries, such as adding nodes."""
         return self._analysis.moves if self.applies else []
 
@@ -228,7 +211,7 @@ class Result(Shown, Taught):
         if not self.applies:
             return []
         analysis = self._analysis
-        notes = self.evaluation._caveats.notes(self._named_guesses, analysis.used_variations)
+        notes = self._analysis.evaluation._caveats.notes(self._named_guesses, analysis.used_variations)
         if not analysis.shows_size:
             notes = used_notes(self._question, notes, analysis.decision)
         notes = of_kind(notes, "assumed", "unchecked")
@@ -239,7 +222,7 @@ class Result(Shown, Taught):
     @property
     def _closing_notes(self) -> list[Note]:
         """The doubts that `file_notes` does not have, and then the assumptions."""
-        return updated(self.evaluation._caveats.other_doubts, self._assumptions)
+        return updated(self._analysis.evaluation._caveats.other_doubts, self._assumptions)
 
     @property
     def caveats(self) -> tuple[str, ...]:
@@ -251,26 +234,26 @@ class Result(Shown, Taught):
         """The caveats of the short answer. A cluster size depends on all defaults, so harmless ones are left out."""
         if not self._analysis.shows_size or self._gist.choice is None:
             return list(self.caveats)
-        caveats = self.evaluation._caveats
+        caveats = self._analysis.evaluation._caveats
         return caveats.short_texts(self._closing_notes, self._named_guesses, self._analysis.used_variations)
 
     @property
-    def file_notes(self) -> tuple[str, ...]:
+    def _file_notes(self) -> tuple[str, ...]:
         """How each history was read, and the warnings about it and about the planned peak."""
-        return *self.evaluation.files_read, *self.evaluation.file_warnings
+        return *self._analysis.evaluation.files_read, *self._analysis.evaluation.file_warnings
 
     @property
     def _short_file_notes(self) -> list[str]:
         """The `file_notes` of the short answer, which repeats a stated unit only if the question is about the load."""
         if self._question in ("headroom", "forecast"):
-            return list(self.file_notes)
-        readings = self.evaluation._decision.timeline.readings
+            return list(self._file_notes)
+        readings = self._analysis.evaluation._decision.timeline.readings
         certain_texts = {reading.text for reading in readings if not reading.is_assumed}
-        return [note for note in self.file_notes if note not in certain_texts]
+        return [note for note in self._file_notes if note not in certain_texts]
 
     @property
     @abstractmethod
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """The key figures by name, in SI units. Unknown values are None."""
 
     @abstractmethod
@@ -288,7 +271,7 @@ class Result(Shown, Taught):
         """Additional tables by name, each with `to_frame()`. This answer has none."""
         return {}
 
-    def part(self, name: str) -> Shown:
+    def _part(self, name: str) -> Shown:
         """Return an additional table by name."""
         return self.parts[name]
 
@@ -298,14 +281,14 @@ class Result(Shown, Taught):
         return self.decision
 
     @property
-    def heads(self) -> Mapping[str, str]:
+    def _heads(self) -> Mapping[str, str]:
         """The columns that `table` renames."""
         return {}
 
     @property
     def table(self) -> Shown:
         """The main table, formatted for display. `to_frame()` has its figures as numbers."""
-        return TitledTable("", self.to_frame().rename(columns=dict(self.heads)))
+        return TitledTable("", self.to_frame().rename(columns=dict(self._heads)))
 
     @property
     def _short_table(self) -> Shown:
@@ -333,13 +316,13 @@ class Result(Shown, Taught):
             "caveats": list(self.caveats),
             "estimates": [estimate.to_dict() for estimate in one_per_decision(self._named_guesses)],
             "files": [reading.to_dict() for reading in self._analysis.decision.timeline.readings],
-            "file_warnings": self.evaluation.file_warnings,
+            "file_warnings": self._analysis.evaluation.file_warnings,
             "change": plain(self.change),
             "cost": plain(self.cost),
             "tradeoffs": self.tradeoffs,
-            "moves": self.moves,
+            "moves": self._moves,
             "options": [plain(option.to_dict()) for option in self.options],
-            "numbers": {name: plain(value) for name, value in self.numbers.items()},
+            "numbers": {name: plain(value) for name, value in self._numbers.items()},
             "table": [{str(name): plain(value) for name, value in row.items()} for row in rows],
         }
 
@@ -365,7 +348,7 @@ class Result(Shown, Taught):
         """Return the text of ``scalemodel ask --all``, with every reason, option, row and note."""
         options = str(self.options) if any(option.change for option in self.options) else ""
         notes = "\n".join(wrap_text(text, "- ") for text in texts_of(self._closing_notes))
-        sentences = self._sentences_text([*self.reasons, *self.file_notes])
+        sentences = self._sentences_text([*self.reasons, *self._file_notes])
         return "\n\n".join(filter(None, [sentences, options, repr(self.table), notes]))
 
     def _sentences_text(self, reasons: Sequence[str]) -> str:

@@ -5,20 +5,19 @@ from typing import Any, Generic, Self, TypeVar, overload
 
 import numpy as np
 
-from ..values.taught import forwarded
+from ..values.forwarded import forwarded
 
 T = TypeVar("T")
 
 
 class Figure(Generic[T]):
-    """A descriptor that exposes ``answer.numbers[name]`` as the documented attribute ``answer.name``, or None."""
+    """A descriptor that exposes ``answer._numbers[name]`` as the documented attribute ``answer.name``, or None."""
 
     def __init__(self, description: str) -> None:
         self.__doc__ = description
 
     def __set_name__(self, owner: Any, name: str) -> None:
         self._name = name
-        owner._documented_names = (*vars(owner).get("_documented_names", ()), name)
 
     @overload
     def __get__(self, answer: None, owner: type) -> Self: ...
@@ -28,7 +27,7 @@ class Figure(Generic[T]):
     def __get__(self, answer: Any, owner: type) -> Any:
         if answer is None:
             return self
-        value = answer.numbers.get(self._name)
+        value = answer._numbers.get(self._name)
         return value.item() if isinstance(value, np.generic) else value
 
 

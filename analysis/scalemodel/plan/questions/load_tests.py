@@ -86,7 +86,7 @@ class LoadTestAnalysis(Analysis):
         return replace(fix, change={**self.measured_settings, **fix.change})
 
     @property
-    def moves(self) -> list[str]:
+    def _moves(self) -> list[str]:
         """The kinds of change that the question tries. Without measurements, only the node count changes."""
         return [NODES.name] if self.measured_node is None else self.measured_decision.moves
 
@@ -218,7 +218,6 @@ class LoadTests(Result):
     tested: int
 
     _wording = AnswerWording(_headline, _findings)
-    _documented_names = ("nodes",)
     capacity = Figure[float | None]("The measured operations per second of a node. None without a log.")
     capacity_low = Figure[float | None](
         "The lower end of the range of `capacity`, in operations per second. None without a log."
@@ -233,13 +232,7 @@ class LoadTests(Result):
     next_test_per_s = Figure[float](
         "The highest load of the next test, in requests per second for all tested nodes together."
     )
-    measured = from_analysis(LoadTestAnalysis.measured_plan)
-    later = from_analysis(LoadTestAnalysis.at_horizon)
-    when = from_analysis(LoadTestAnalysis.when)
-    most = from_analysis(LoadTestAnalysis.busiest_node_rate)
-    test = from_analysis(LoadTestAnalysis.next_test)
     nodes = from_analysis(LoadTestAnalysis.nodes)
-    low_nodes = from_analysis(LoadTestAnalysis.nodes_at_low_end)
 
     @cached_property
     def _analysis(self) -> LoadTestAnalysis:
@@ -254,7 +247,7 @@ class LoadTests(Result):
         return [note for note in notes if note.kind in ("assumed", "unchecked")]
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """The node capacity in operations per second, the node count needed, and the load of the next test."""
         next_test_rate = self._analysis.busiest_node_rate * self.tested
         if self.found is None:
@@ -266,7 +259,7 @@ class LoadTests(Result):
             "capacity_high": estimate.high,
             "planned_capacity": self.plan.design.capacity,
             "nodes": self.nodes,
-            "nodes_with_lowest_capacity": self.low_nodes,
+            "nodes_with_lowest_capacity": self._analysis.nodes_at_low_end,
             "next_test_per_s": next_test_rate,
         }
 
@@ -282,7 +275,7 @@ class LoadTests(Result):
             test) and ``requests_per_s``.
         """
         if self.found is None:
-            return self.test.to_frame().rename(columns={"requests_per_second": "requests_per_s"})
+            return self._analysis.next_test.to_frame().rename(columns={"requests_per_second": "requests_per_s"})
         frame = self.found.to_frame()
         frame = frame[frame["key"].str.match(r"latency|cluster\.capacity")]
         planned_values = [self._planned_value(key) for key in frame["key"]]
@@ -325,7 +318,7 @@ class LoadTests(Result):
         no_results = NotApplicable("No load test results were provided")
         return {
             "latency": self.found or no_results,
-            "next test": self.test if self.found else NotApplicable("The test is shown above"),
+            "next test": self._analysis.next_test if self.found else NotApplicable("The test is shown above"),
         }
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
@@ -336,7 +329,7 @@ class LoadTests(Result):
         ax : matplotlib Axes, optional
             The axes to draw on. By default, a new figure is created.
         """
-        return self.test.plot(ax) if self.found is None else self.found.plot_throughput(ax)
+        return self._analysis.next_test.plot(ax) if self.found is None else self.found.plot_throughput(ax)
 
 
 @question("load-tests")

@@ -295,7 +295,7 @@ def answer_action(name: str, answer: Result, verdict: Verdict[Any], *, of_system
     if action is None:
         return None
     if (
-        name == "headroom" and verdict._decision.missed and answer.evaluation.holds
+        name == "headroom" and verdict._decision.missed and answer._analysis.evaluation.holds
     ):  # the answer includes the recommendation
         reason = f"{action.reason} Today's design is already beyond its limit."
         action = action._replace(text=f"After the recommended change: {action.text}", reason=reason)

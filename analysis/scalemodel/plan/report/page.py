@@ -156,7 +156,7 @@ def _subject(plan: BaseDescription, ask: Ask, verdict: Verdict[Any]) -> Subject:
     if not verdict._decision.missed or option is None or not option.change:
         return Subject(plan, ask)
     changed_plan: Any = plan._varied(option.change)  # of the same class, so it can be asked too
-    return Subject(changed_plan, changed_plan.ask, option.label)
+    return Subject(changed_plan, changed_plan._ask, option.label)
 
 
 def _target_answer(verdict: Verdict[Any]) -> str:

@@ -79,7 +79,7 @@ def _forecast_section(question: Question, answer: Forecast) -> ReportSection:
         frame=displayed_columns(answer.table),
         tables=(
             (
-                displayed_columns(answer.part("steps")),
+                displayed_columns(answer._part("steps")),
                 "All steps. Each cost is at the load of its month, and so can exceed that of the same option today.",
             ),
         ),
@@ -97,7 +97,7 @@ def answer_section(question: str, answer: Result, *, with_chart: bool = True, wi
         ax.set_title("")
     chart = "" if ax is None else picture(ax)
     table = table_in_words(displayed_columns(answer.table))
-    verdict_notes = answer.evaluation._caveats.notes()
+    verdict_notes = answer._analysis.evaluation._caveats.notes()
     own_notes = [note for note in answer._assumptions if note not in verdict_notes]
     return ReportSection(
         asks=question,
@@ -124,7 +124,7 @@ def judged(
         return section
     analysis = answer._analysis
     if competes(name, analysis, verdict):
-        return _comparison(section, answer.numbers, analysis)
+        return _comparison(section, answer._numbers, analysis)
     if own_change(analysis) and verdict.recommended and own_change(analysis) == verdict.recommended.change:
         return section._replace(status=Status.ACTION)  # the recommendation is its action
     action = answer_action(name, answer, verdict, of_system=of_system)
@@ -132,7 +132,9 @@ def judged(
         return section
     if repeats_sizing(analysis):  # the decision would name a size of its own
         section = section._replace(decision=f"{action.text} {action.reason}".strip().removesuffix("."))
-    tradeoffs = [f"Trade-off: {listed(answer.tradeoffs)}."] if answer.tradeoffs and answer.evaluation.holds else []
+    tradeoffs = (
+        [f"Trade-off: {listed(answer.tradeoffs)}."] if answer.tradeoffs and answer._analysis.evaluation.holds else []
+    )
     status = Status.UNSTATED if action.question else Status.ACTION
     return section._replace(status=status, action=action, reasons=(*section.reasons, *tradeoffs))
 

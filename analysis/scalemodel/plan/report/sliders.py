@@ -132,7 +132,7 @@ def interactive(plan: BaseDescription) -> "ipywidgets.VBox":
         change: dict[str, Any] = {}
         for control, slider, position in zip(plan_controls, sliders, positions, strict=True):
             change |= control.change(slider.options[position][1])
-        return evaluate(plan.with_values(change))
+        return evaluate(plan._with_values(change))
 
     def show(_: Any = None) -> None:
         while timers:

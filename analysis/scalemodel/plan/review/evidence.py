@@ -110,7 +110,7 @@ def _with_former_evidence(
     names = []
     for name, change in changes.items():
         with suppress(InputError):
-            plan = plan.with_values(change)
+            plan = plan._with_values(change)
             names.append(name)
     for name, component in components.items():
         with suppress(InputError):

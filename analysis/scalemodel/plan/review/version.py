@@ -51,7 +51,7 @@ class Version:
 
     def with_values(self, values: Mapping[str, Any]) -> "Version":
         """Return the version with some values of its plan changed."""
-        plan = self.plan.with_values(values)
+        plan = self.plan._with_values(values)
         return replace(self, plan=plan, evaluation=plan.evaluate())
 
     @property

@@ -49,7 +49,7 @@ def completed(
 
 def scaling_notes(plan: BaseDescription, overrides: Mapping[str, Any]) -> list[str]:
     """Return a note for each capacity or hit ratio that has followed the overridden hardware."""
-    stated_keys = {plan.full_key(name) for name in overrides}
+    stated_keys = {plan._full_key(name) for name in overrides}
     return [
         f"{key} is {_scaling_text(key, value)}. To use a measured value, set it too."
         for key, value in plan._overrides.items()

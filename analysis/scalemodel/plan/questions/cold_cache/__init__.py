@@ -47,7 +47,6 @@ class ColdCache(Result):
     _cache_pays: bool = True
 
     _wording = WORDING
-    _documented_names = ("survives", "worst")
     nodes = Figure[int]("The number of nodes behind the cache.")
     hit_ratio = Figure[float]("The fraction of the reads that the warm cache serves.")
     busiest_utilisation = Figure[float](
@@ -59,26 +58,21 @@ class ColdCache(Result):
     most_lost = Figure[float]("The fraction of the cache that can be lost without overload, from 0 to 1.")
     overloaded_seconds = Figure[float]("The seconds for which the nodes are overloaded, until their queue is empty.")
     longest_wait = Figure[float]("The longest wait of a request during the overload, in seconds.")
-    advised = from_analysis(WarmUpAnalysis.is_for_advised_cache)
-    loads = from_analysis(WarmUpAnalysis.warm_and_cold)
-    busiest = from_analysis(WarmUpAnalysis.highest_load)
     worst = from_analysis(WarmUpAnalysis.warm_up)
-    patience = from_analysis(WarmUpAnalysis.timeout)
     survives = from_analysis(WarmUpAnalysis.survives)
-    expiry = from_analysis(WarmUpAnalysis.expiry)
 
     @cached_property
     def _analysis(self) -> WarmUpAnalysis:
         return WarmUpAnalysis(self.plan, self._question, self.design, self.lost, self._cache_pays)
 
-    def refill(self, load: str) -> WarmUp:
+    def _refill(self, load: str) -> WarmUp:
         """Return the warm-up of the cache in one region. `load` is a name in `loads`."""
-        return refill(*self.loads[load], self.lost)
+        return refill(*self._analysis.warm_and_cold[load], self.lost)
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """Utilisations, shares and durations in seconds, at the highest load."""
-        warm, cold = self.loads[self.busiest]
+        warm, cold = self._analysis.warm_and_cold[self._analysis.highest_load]
         return {
             "survives": self.survives,
             "nodes": self.design.nodes,
@@ -101,11 +95,11 @@ class ColdCache(Result):
             cache), and ``may_be_lost_percent``, the part of the cache that can be lost without overload.
         """
         rows = []
-        for name, (warm, cold) in self.loads.items():
+        for name, (warm, cold) in self._analysis.warm_and_cold.items():
             utilisations = {"full": warm.utilisation.median, "empty": cold.utilisation.median}
             row: dict[str, Any] = {"load": name, "requests_per_s": warm.rate}
             row |= {f"busiest_node_if_{contents}_percent": 100 * share for contents, share in utilisations.items()}
-            rows.append(row | {"may_be_lost_percent": 100 * self.refill(name).most_lost})
+            rows.append(row | {"may_be_lost_percent": 100 * self._refill(name).most_lost})
         return pd.DataFrame(rows)
 
     @property
@@ -115,10 +109,10 @@ class ColdCache(Result):
         ``"refill"`` has the hit ratio and the misses per second during the warm-up. ``"expiry"`` has the stampede when
         the hottest key expires, for each refresh strategy.
         """
-        return {"refill": Refill(self), "expiry": TitledTable("When the hottest key expires", self.expiry)}
+        return {"refill": Refill(self), "expiry": TitledTable("When the hottest key expires", self._analysis.expiry)}
 
     @property
-    def heads(self) -> Mapping[str, str]:
+    def _heads(self) -> Mapping[str, str]:
         """The columns that `table` renames."""
         return {
             "busiest_node_if_full_percent": "busiest_node,_warm_cache_percent",
@@ -161,7 +155,7 @@ class Refill(ExtraTable):
     @property
     def title(self) -> str:
         """The title, which names the load."""
-        return f"Cache misses during warm-up ({self.answer.busiest})"
+        return f"Cache misses during warm-up ({self.answer._analysis.highest_load})"
 
     def to_frame(self) -> "pd.DataFrame":
         """Return the hit ratio and the misses over time."""

@@ -12,7 +12,7 @@ from ...cluster_model.state.consistency import consistencies
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..analysis import as_planned_with
 from ..base_result import Result
-from ..figure import Figure, from_analysis
+from ..figure import Figure
 from ..result import DoesNotApply, question
 from ..tables import TitledTable
 from .analysis import LevelAnalysis
@@ -44,36 +44,33 @@ class ConsistencyChoice(Result):
     stale_reads = Figure[float](
         "The fraction of the reads that are stale `targets.stale_after` after a write, with the recommended level."
     )
-    today = from_analysis(LevelAnalysis.current)
-    ranked = from_analysis(LevelAnalysis.ranked)
-    best = from_analysis(LevelAnalysis.best)
 
     @cached_property
     def _analysis(self) -> LevelAnalysis:
         return LevelAnalysis(self.plan, self._question, self.choices)
 
-    def given_up(self, choice: ConsistencyOption) -> str:
+    def _given_up(self, choice: ConsistencyOption) -> str:
         """Describe the guarantee that a choice gives up. The text is empty if it keeps all guarantees."""
         return given_up_text(self._analysis, choice)
 
-    def misses(self, choice: ConsistencyOption) -> str:
+    def _misses(self, choice: ConsistencyOption) -> str:
         """Describe the share of stale reads."""
         return stale_reads_clause(choice)
 
     @property
-    def other(self) -> str:
+    def _other(self) -> str:
         """Describe an alternative: one that meets all targets, or else a safer one, or else the fastest."""
         return other_level_text(self._analysis)
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """The recommended consistency level, its latencies in seconds, and its share of stale reads."""
         return {
-            "consistency": self.best.name,
-            "consistency_now": self.today.name,
-            "read_p99": self.best.p99[0],
-            "write_p99": self.best.p99[1],
-            "stale_reads": self.best.stale,
+            "consistency": self._analysis.best.name,
+            "consistency_now": self._analysis.current.name,
+            "read_p99": self._analysis.best.p99[0],
+            "write_p99": self._analysis.best.p99[1],
+            "stale_reads": self._analysis.best.stale,
         }
 
     def to_frame(self) -> "pd.DataFrame":
@@ -90,7 +87,7 @@ class ConsistencyChoice(Result):
         percentiles = optional_percentiles(self.plan.targets)
         return pd.DataFrame(
             {
-                "consistency": f"{choice.name}{' (now)' if choice is self.today else ''}",
+                "consistency": f"{choice.name}{' (now)' if choice is self._analysis.current else ''}",
                 "read_p99_ms": 1e3 * choice.p99[0],
                 "write_p99_ms": 1e3 * choice.p99[1],
                 "stale_reads_percent": 100 * choice.stale,
@@ -99,7 +96,7 @@ class ConsistencyChoice(Result):
                 "drawback": drawbacks_text(self._analysis, choice),
                 **{f"{side}_{name}_ms": 1e3 * choice._quantile(side, share) for side, name, share in percentiles},
             }
-            for choice in self.ranked
+            for choice in self._analysis.ranked
         )
 
     @property

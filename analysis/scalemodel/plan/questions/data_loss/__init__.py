@@ -10,7 +10,7 @@ from ...._base.lazy import Axes, pd
 from ....display import format_count, format_frequency
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..base_result import Result
-from ..figure import Figure, from_analysis
+from ..figure import Figure
 from ..result import DoesNotApply, question
 from ..tables import TitledTable
 from .analysis import FASTER_REPAIR, LossAnalysis
@@ -46,12 +46,6 @@ class DataLoss(Result):
     best_measure = Figure[str | None]('The countermeasure that helps most, such as "a backup". None if none helps.')
     losses_per_year_with_it = Figure[float]("The expected losses per year with that measure.")
     replica_sets = Figure[int]("The number of distinct sets of nodes that hold a key's replicas.")
-    provided = from_analysis(LossAnalysis.provider_keeps_replicas)
-    volatile = from_analysis(LossAnalysis.power_cut_loses_all)
-    repair = from_analysis(LossAnalysis.repair_seconds)
-    now = from_analysis(LossAnalysis.planned_loss)
-    measures = from_analysis(LossAnalysis.measures)
-    ranked = from_analysis(LossAnalysis.helpful_measures)
 
     @cached_property
     def _analysis(self) -> LossAnalysis:
@@ -60,15 +54,17 @@ class DataLoss(Result):
         )
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """The expected losses per year, as planned and with the best countermeasure."""
-        best = self.ranked[0] if self.ranked else None
+        best = self._analysis.helpful_measures[0] if self._analysis.helpful_measures else None
         return {
-            "losses_per_year": self.now.total,
-            "main_cause": self.now.largest,
+            "losses_per_year": self._analysis.planned_loss.total,
+            "main_cause": self._analysis.planned_loss.largest,
             "best_measure": best,
-            "losses_per_year_with_it": self.now.total if best is None else self._analysis.losses_by_measure[best].total,
-            "replica_sets": self.now.sets,
+            "losses_per_year_with_it": self._analysis.planned_loss.total
+            if best is None
+            else self._analysis.losses_by_measure[best].total,
+            "replica_sets": self._analysis.planned_loss.sets,
         }
 
     def to_frame(self) -> "pd.DataFrame":
@@ -81,7 +77,7 @@ class DataLoss(Result):
             causes are ``disks, one by one`` (independent failures), ``many nodes at once`` and
             ``mistakes and attacks``. ``anything`` is their sum.
         """
-        losses = {"as planned": self.now} | self._analysis.losses_by_measure
+        losses = {"as planned": self._analysis.planned_loss} | self._analysis.losses_by_measure
         return pd.DataFrame({"with": name, **loss.per_year, "anything": loss.total} for name, loss in losses.items())
 
     @property

@@ -49,7 +49,6 @@ class Failover(Result):
     disruption: float = 1.0
 
     _wording = WORDING
-    _documented_names = ("takeover", "timers")
     downtime_per_year = Figure[float]("The seconds per year for which a key has no leader.")
     share_of_target = Figure[float | None](
         "The fraction of the error budget that failovers use. None without an availability target."
@@ -62,16 +61,8 @@ class Failover(Result):
     unavailability = Figure[float | None](
         "The fraction of the time for which a key is unavailable, including failovers."
     )
-    head = from_analysis(FailoverAnalysis.leader_term)
-    election = from_analysis(FailoverAnalysis.election)
-    timeline = from_analysis(FailoverAnalysis.timeline)
     timers = from_analysis(FailoverAnalysis.all_timers)
     takeover = from_analysis(FailoverAnalysis.takeover)
-    downtime = from_analysis(FailoverAnalysis.leaderless_seconds)
-    used = from_analysis(FailoverAnalysis.share_of_error_budget)
-    reading = from_analysis(FailoverAnalysis.leader_read_fraction)
-    losses = from_analysis(FailoverAnalysis.effects)
-    better = from_analysis(FailoverAnalysis.fastest_election)
 
     @cached_property
     def _analysis(self) -> FailoverAnalysis:
@@ -85,14 +76,14 @@ class Failover(Result):
         )
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """The failover time, the time without a leader per year, and the best timers, all in seconds."""
-        best = self._analysis.advised_election or self.election
+        best = self._analysis.advised_election or self._analysis.election
         return {
             "takeover": self.takeover,
             "retry_seconds": self._analysis.retry_seconds,
-            "downtime_per_year": self.downtime,
-            "share_of_target": self.used,
+            "downtime_per_year": self._analysis.leaderless_seconds,
+            "share_of_target": self._analysis.share_of_error_budget,
             "best_heartbeat": None if best is None else best.heartbeat,
             "best_timeout": None if best is None else timeout_of(best),
             "unavailability": self._analysis.model.yearly_unavailability,
@@ -109,7 +100,7 @@ class Failover(Result):
             failover, and ``replaced``, which says whether every key has a quorum afterwards. If writes also wait for a
             failed follower, there is a column ``stalled_writes_percent``.
         """
-        return self.losses
+        return self._analysis.effects
 
     @property
     def parts(self) -> Mapping[str, Shown]:
@@ -118,7 +109,7 @@ class Failover(Result):
         ``"steps"`` has the steps of an election, and ``"timers"`` the best pairs of heartbeat interval and election
         timeout. Both are empty unless the plan sets `risks.election`.
         """
-        steps = self.timeline
+        steps = self._analysis.timeline
         timers = self._analysis.timers
         return {
             "steps": NotApplicable() if steps is None else PlottedTable("", steps.to_frame(), steps),

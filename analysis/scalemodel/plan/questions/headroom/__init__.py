@@ -48,7 +48,6 @@ class Headroom(Result):
     duration: float
 
     _wording = WORDING
-    _documented_names = ("capacity",)
     headroom = Figure[float | None](
         "The fraction by which the load can grow before a target is missed: 0.29 is 29%. It is negative if the load "
         "is too high already."
@@ -65,34 +64,32 @@ class Headroom(Result):
         "Seconds during which requests wait or are rejected, until the spike's backlog is gone."
     )
     spike_longest_wait = Figure[float]("The longest wait of a request in the spike, in seconds.")
-    model = from_analysis(HeadroomAnalysis.model)
-    limits = from_analysis(HeadroomAnalysis.limits)
-    lowest = from_analysis(HeadroomAnalysis.lowest_limit)
     capacity = from_analysis(HeadroomAnalysis.capacity)
-    queue = from_analysis(HeadroomAnalysis.spike_queue)
 
     @cached_property
     def _analysis(self) -> HeadroomAnalysis:
         return HeadroomAnalysis(self.plan, self._question, self.spike, self.duration)
 
     @property
-    def beyond(self) -> str:
+    def _beyond(self) -> str:
         """A description of what happens above the lowest limit."""
-        return "" if self.lowest is None else beyond_clause(self.lowest)
+        return "" if self._analysis.lowest_limit is None else beyond_clause(self._analysis.lowest_limit)
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """Loads in requests per second, and the durations of the spike's effects in seconds."""
-        tightest = min(self.limits, key=lambda limit: limit.room, default=None)
+        tightest = min(self._analysis.limits, key=lambda limit: limit.room, default=None)
         return {
             "headroom": None if tightest is None else tightest.room - 1,
             "situation": None if tightest is None else tightest.situation.name,
             "first_missed": None if tightest is None else tightest.target,
-            "alert_rate": None if self.lowest is None else self.lowest.rate,
+            "alert_rate": None if self._analysis.lowest_limit is None else self._analysis.lowest_limit.rate,
             "alert_data": alert.multiple if (alert := data_alert(self._analysis.decision.outlook)) else None,
             "capacity": self.capacity,
-            "spike_overloaded": 0.0 if self.queue is None else self.queue.overloaded,
-            "spike_longest_wait": 0.0 if self.queue is None else self.queue.longest_wait,
+            "spike_overloaded": 0.0 if self._analysis.spike_queue is None else self._analysis.spike_queue.overloaded,
+            "spike_longest_wait": 0.0
+            if self._analysis.spike_queue is None
+            else self._analysis.spike_queue.longest_wait,
         }
 
     def to_frame(self) -> "pd.DataFrame":
@@ -113,7 +110,7 @@ class Headroom(Result):
                 "headroom_percent": 100 * (limit.room - 1),
                 "above it": limit.above,
             }
-            for limit in self.limits
+            for limit in self._analysis.limits
         )
 
     @property
@@ -123,10 +120,12 @@ class Headroom(Result):
         ``"latency"`` has the read p99 in milliseconds by load, up to saturation. ``"spike"`` has the effect of the
         spike.
         """
-        has_curve = bool(self.limits) and self.plan.design.latency.read is not None and math.isfinite(self.capacity)
+        has_curve = (
+            bool(self._analysis.limits) and self.plan.design.latency.read is not None and math.isfinite(self.capacity)
+        )
         return {
             "latency": LatencyByLoad(self) if has_curve else NotApplicable(),
-            "spike": NotApplicable() if self.queue is None else self.queue,
+            "spike": NotApplicable() if self._analysis.spike_queue is None else self._analysis.spike_queue,
         }
 
     def plot(self, ax: "Axes | None" = None) -> "Axes | None":
@@ -137,7 +136,7 @@ class Headroom(Result):
         ax : matplotlib Axes, optional
             The axes to draw on. By default, a new figure is created.
         """
-        return draw_limits(self.limits, ax) if self.limits else None
+        return draw_limits(self._analysis.limits, ax) if self._analysis.limits else None
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -154,14 +153,14 @@ class LatencyByLoad(Shown):
     @cached_property
     def losses(self) -> tuple[Lost | None, ...]:
         """The distinct failures to compare. None stands for all nodes up."""
-        return tuple(dict.fromkeys(limit.situation.lost for limit in self.headroom.limits))
+        return tuple(dict.fromkeys(limit.situation.lost for limit in self.headroom._analysis.limits))
 
     def to_frame(self, loads: int = 10) -> "pd.DataFrame":
         """Return the read p99 in ms at `loads` evenly spaced rates up to saturation. Overload makes it infinite."""
         rates = np.linspace(1 / loads, 1.0, loads) * self.headroom.capacity
         table = {"requests_per_s": rates}
         for lost in self.losses:
-            latencies = [self.headroom.model.under(rate, lost).reads for rate in rates]
+            latencies = [self.headroom._analysis.model.under(rate, lost).reads for rate in rates]
             name = "all nodes up" if lost is None else down(lost)
             table[f"{name}_ms"] = np.array(
                 [math.nan if latency is None else 1e3 * latency.quantile(0.99) for latency in latencies]

@@ -39,7 +39,6 @@ class HotKeys(Result):
     cached: int
 
     _wording = WORDING
-    _documented_names = ("pieces", "ways")
     hottest_key_rate = Figure[float]("The requests per second for the hottest key at peak.")
     hottest_key_utilisation = Figure[float]("The fraction of a node's capacity that the hottest key needs at peak.")
     busiest_utilisation = Figure[float](
@@ -53,13 +52,7 @@ class HotKeys(Result):
     busiest_utilisation_with_it = Figure[float | None](
         "The value of `busiest_utilisation` with the remedy. None without a remedy."
     )
-    unit = from_analysis(HotKeyAnalysis.unit)
-    limit = from_analysis(HotKeyAnalysis.limit)
-    keys = from_analysis(HotKeyAnalysis.key_utilisations)
-    names = from_analysis(HotKeyAnalysis.key_names)
-    worst = from_analysis(HotKeyAnalysis.worst)
     ways = from_analysis(HotKeyAnalysis.states_by_remedy)
-    best = from_analysis(HotKeyAnalysis.best_remedy)
     pieces = from_analysis(HotKeyAnalysis.sub_keys_needed)
 
     @cached_property
@@ -67,15 +60,17 @@ class HotKeys(Result):
         return HotKeyAnalysis(self.plan, self._question, self.cached)
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """Utilisations as shares of a node's capacity, and rates in requests per second."""
-        utilisation_with_remedy = None if self.best is None else self.ways[self.best].utilisation.median
+        utilisation_with_remedy = (
+            None if self._analysis.best_remedy is None else self.ways[self._analysis.best_remedy].utilisation.median
+        )
         return {
             "hottest_key_rate": self._analysis.key_rates[0],
-            "hottest_key_utilisation": self.keys[0],
+            "hottest_key_utilisation": self._analysis.key_utilisations[0],
             "pieces": self.pieces,
             "busiest_utilisation": self.ways[AS_PLANNED].utilisation.median,
-            "remedy": self.best,
+            "remedy": self._analysis.best_remedy,
             "busiest_utilisation_with_it": utilisation_with_remedy,
         }
 
@@ -89,22 +84,22 @@ class HotKeys(Result):
             ``requests_per_s``, ``node_percent`` (of the capacity of each node that holds the key) and ``pieces`` (1 if
             no split is needed). If a provider limits each partition, ``partition_percent`` replaces ``node_percent``.
         """
-        relative_to_hottest = self.keys / (self.keys[0] or 1.0)
+        relative_to_hottest = self._analysis.key_utilisations / (self._analysis.key_utilisations[0] or 1.0)
         shares_of_limit = relative_to_hottest * self._analysis.hottest_key.share_of_limit
         return pd.DataFrame(
             {
-                "key": self.names,
+                "key": self._analysis.key_names,
                 "requests_per_s": self._analysis.key_rates,
-                f"{self.unit}_percent": 100 * self.keys,
+                f"{self._analysis.unit}_percent": 100 * self._analysis.key_utilisations,
                 "pieces": np.maximum(np.ceil(shares_of_limit - 1e-9), 1).astype(int),
             }
         )
 
     @property
-    def heads(self) -> Mapping[str, str]:
+    def _heads(self) -> Mapping[str, str]:
         """The columns that `table` renames."""
         return {
-            f"{self.unit}_percent": f"needs_of_each_{self.unit}_that_holds_it_percent",
+            f"{self._analysis.unit}_percent": f"needs_of_each_{self._analysis.unit}_that_holds_it_percent",
             "pieces": "split into (1: no split needed)",
         }
 
@@ -145,8 +140,8 @@ class Remedies(ExtraTable):
     @property
     def title(self) -> str:
         """The title, which names the situation."""
-        situation, _ = self.answer.worst
-        return f"Busiest {self.answer.unit}: {situation.label}"
+        situation, _ = self.answer._analysis.worst
+        return f"Busiest {self.answer._analysis.unit}: {situation.label}"
 
     def to_frame(self) -> "pd.DataFrame":
         """Return one row for each remedy."""

@@ -9,7 +9,7 @@ from ...._base.arrays import Floats
 from ...._base.lazy import Axes, pd
 from ....display import Shown, band
 from ...file.descriptions.cluster_description import ClusterDescription
-from ...values.taught import forwarded
+from ...values.forwarded import forwarded
 from ..analysis import missed_target_cell
 from ..base_result import Result
 from ..figure import Figure, from_analysis
@@ -36,7 +36,6 @@ class LoadBalance(Result):
     plan: ClusterDescription = field(repr=False)
 
     _wording = WORDING
-    _documented_names = ("unit", "busy")
     busiest_utilisation = Figure[float]("The utilisation of the busiest node at peak, as a fraction of its capacity.")
     mean_utilisation = Figure[float]("The mean utilisation of the nodes at peak, as a fraction of their capacity.")
     busiest_utilisation_if_keys_were_alike = Figure[float](
@@ -46,28 +45,26 @@ class LoadBalance(Result):
     better_tokens = Figure[str | None]("The name of a token setting that balances the data better, or None.")
     unit = from_analysis(BalanceAnalysis.unit)
     busy = from_analysis(BalanceAnalysis.utilisations)
-    busy_if_alike = from_analysis(BalanceAnalysis.utilisations_with_uniform_keys)
-    over = from_analysis(BalanceAnalysis.excess)
 
     @cached_property
     def _analysis(self) -> BalanceAnalysis:
         return BalanceAnalysis(self.plan, self._question)
 
     @cached_property
-    def tokens(self) -> "Tokens | None":
+    def _tokens(self) -> "Tokens | None":
         """Alternative token assignments, or None if the store has no choice of tokens."""
         choices = self._analysis.token_choices
         return None if choices is None else Tokens(self, choices.options_by_name, choices.current)
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """Utilisations at peak, and the data on the fullest node as a multiple of the mean."""
-        tokens = self.tokens
+        tokens = self._tokens
         data_per_node = self.plan.design.tables.held
         return {
             "busiest_utilisation": self.busy[0],
             "mean_utilisation": self.busy.mean(),
-            "busiest_utilisation_if_keys_were_alike": self.busy_if_alike[0],
+            "busiest_utilisation_if_keys_were_alike": self._analysis.utilisations_with_uniform_keys[0],
             "fullest_to_mean": data_per_node.max() / data_per_node.mean() if tokens is None else tokens.fullest,
             "better_tokens": None if tokens is None else tokens.better,
         }
@@ -93,7 +90,8 @@ class LoadBalance(Result):
             {
                 self.unit: list(name_by_rank.values()),
                 "utilisation_percent": 100 * self.busy[positions],
-                "if_all_keys_were_equally_popular_percent": 100 * self.busy_if_alike[positions],
+                "if_all_keys_were_equally_popular_percent": 100
+                * self._analysis.utilisations_with_uniform_keys[positions],
             }
         )
 
@@ -104,7 +102,7 @@ class LoadBalance(Result):
         ``"tokens"`` compares token assignments by their fullest and their busiest node. It is empty if the store has no
         choice of tokens.
         """
-        return {"tokens": NotApplicable() if self.tokens is None else self.tokens}
+        return {"tokens": NotApplicable() if self._tokens is None else self._tokens}
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the utilisation of each node, in descending order.

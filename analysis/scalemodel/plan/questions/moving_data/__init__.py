@@ -12,7 +12,7 @@ from ....placement import DiskUse
 from ....units import GiB, minutes
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..base_result import Result
-from ..figure import Figure, from_analysis
+from ..figure import Figure
 from ..result import DoesNotApply, question
 from ..tables import ExtraTable, NotApplicable
 from .analysis import DEFAULT_BANDWIDTH, CopyingAnalysis
@@ -39,7 +39,6 @@ class MovingData(Result):
     bandwidth: float
 
     _wording = WORDING
-    _documented_names = ("bandwidth",)
     data_bytes = Figure[float | None](
         "The size of one replica of all data, in bytes. None if the plan states no size, and the times then assume 1 "
         "TB."
@@ -59,28 +58,21 @@ class MovingData(Result):
     disks_may_fill = Figure[float | None](
         "The highest mean disk usage, from 0 to 1, that meets the disk target after a node failure."
     )
-    known = from_analysis(CopyingAnalysis.has_data_size)
-    data = from_analysis(CopyingAnalysis.data)
-    disks = from_analysis(CopyingAnalysis.disks)
-    failure = from_analysis(CopyingAnalysis.failure)
-    growth = from_analysis(CopyingAnalysis.growth)
-    disk_now = from_analysis(CopyingAnalysis.disk_now)
-    disk_after = from_analysis(CopyingAnalysis.disk_after)
 
     @cached_property
     def _analysis(self) -> CopyingAnalysis:
         return CopyingAnalysis(self.plan, self._question, self.bandwidth)
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """Sizes in bytes, durations in seconds, and disk usage as shares. The default data size is 1 TB."""
         return {
-            "data_bytes": self.data if self.known else None,
+            "data_bytes": self._analysis.data if self._analysis.has_data_size else None,
             "bandwidth": self.bandwidth,
-            "failure_seconds": None if self._analysis.loses_data else self.failure.longest,
-            "growth_seconds": self.growth.longest,
-            "fullest_disk": self.disk_now,
-            "fullest_disk_after_a_failure": self.disk_after,
+            "failure_seconds": None if self._analysis.loses_data else self._analysis.failure.longest,
+            "growth_seconds": self._analysis.growth.longest,
+            "fullest_disk": self._analysis.disk_now,
+            "fullest_disk_after_a_failure": self._analysis.disk_after,
             "disks_may_fill": self._analysis.max_mean_disk_use,
         }
 
@@ -110,7 +102,7 @@ class MovingData(Result):
 
         ``"disks"`` has the disk usage of each node before and after a node failure, in percent.
         """
-        return {"disks": NotApplicable() if self.disks is None else Disks(self, self.disks)}
+        return {"disks": NotApplicable() if self._analysis.disks is None else Disks(self, self._analysis.disks)}
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw how long the copying takes after each change.
@@ -133,7 +125,7 @@ class Disks(ExtraTable):
     @property
     def _unit(self) -> str:
         """The unit of the columns: percent of a disk if the usage is known, or else of the mean data per node."""
-        return "percent" if self.answer.disk_now is not None else "percent_of_the_mean_node"
+        return "percent" if self.answer._analysis.disk_now is not None else "percent_of_the_mean_node"
 
     @property
     def title(self) -> str:
@@ -156,7 +148,7 @@ class Disks(ExtraTable):
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the disk usage of each node before and after the failure."""
         limit = self.answer._analysis.disk_limit
-        return draw_disk_use(self.use, ax, limit=limit, is_share_of_disk=self.answer.disk_now is not None)
+        return draw_disk_use(self.use, ax, limit=limit, is_share_of_disk=self.answer._analysis.disk_now is not None)
 
 
 @question("moving-data")

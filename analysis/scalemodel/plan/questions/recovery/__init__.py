@@ -14,7 +14,7 @@ from ...cluster_model.state.state import Model
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...search.designs.search_result import keys_text
 from ..base_result import Result
-from ..figure import Figure, from_analysis
+from ..figure import Figure
 from ..result import DoesNotApply, question
 from ..tables import TitledTable, with_target_column
 from .analysis import AS_PLANNED, RecoveryAnalysis
@@ -53,30 +53,22 @@ class RecoveryByClients(Result):
     highest_utilisation_with_change = Figure[float](
         "The value of `highest_utilisation` with the recommended client setting."
     )
-    clients = from_analysis(RecoveryAnalysis.clients)
-    loads = from_analysis(RecoveryAnalysis.loads)
-    changes = from_analysis(RecoveryAnalysis.policies_by_setting)
-    compared = from_analysis(RecoveryAnalysis.comparison)
-    seconds = from_analysis(RecoveryAnalysis.recovery_seconds)
-    enough = from_analysis(RecoveryAnalysis.max_recovery_seconds)
-    best = from_analysis(RecoveryAnalysis.best_setting)
-    overloaded = from_analysis(RecoveryAnalysis.is_overloaded)
 
     @cached_property
     def _analysis(self) -> RecoveryAnalysis:
         return RecoveryAnalysis(self.plan, self._question, self.outage)
 
     @property
-    def numbers(self) -> Mapping[str, Any]:
+    def _numbers(self) -> Mapping[str, Any]:
         """The recovery time in seconds, and the highest utilisation at which the cluster recovers."""
-        best_name = AS_PLANNED if self.best is None else self.best.words
-        max_utilisations = self.compared.highest_loads
+        best_name = AS_PLANNED if self._analysis.best_setting is None else self._analysis.best_setting.words
+        max_utilisations = self._analysis.comparison.highest_loads
         return {
-            "recovery": self.seconds,
-            "utilisation": self.compared.load,
+            "recovery": self._analysis.recovery_seconds,
+            "utilisation": self._analysis.comparison.load,
             "highest_utilisation": max_utilisations[AS_PLANNED],
-            "change": {} if self.best is None else self.change,
-            "recovery_with_change": self.compared.recoveries[best_name].seconds,
+            "change": {} if self._analysis.best_setting is None else self.change,
+            "recovery_with_change": self._analysis.comparison.recoveries[best_name].seconds,
             "highest_utilisation_with_change": max_utilisations[best_name],
         }
 
@@ -92,23 +84,25 @@ class RecoveryByClients(Result):
             column ``target`` is "met" or "missed".
         """
         assumed_keys = self._analysis.assumed_keys
-        keys_by_name = {change.words: assumed_keys | {change.key: change.value} for change in self.changes}
-        drawback_by_name = {change.words: change.drawback or "none" for change in self.changes}
+        keys_by_name = {
+            change.words: assumed_keys | {change.key: change.value} for change in self._analysis.policies_by_setting
+        }
+        drawback_by_name = {change.words: change.drawback or "none" for change in self._analysis.policies_by_setting}
         frame = pd.DataFrame(
             {
                 "clients": name,
                 "setting": keys_text(keys_by_name.get(name, assumed_keys)),
                 "recovery_seconds": outcome.seconds,
                 "failed_requests": outcome.failed,
-                "recovers_up_to_percent": 100 * self.compared.highest_loads[name],
+                "recovers_up_to_percent": 100 * self._analysis.comparison.highest_loads[name],
                 "drawback": drawback_by_name.get(name, ""),
             }
-            for name, outcome in self.compared.recoveries.items()
+            for name, outcome in self._analysis.comparison.recoveries.items()
         )
         return with_target_column(frame, "recovery_seconds", self.plan.targets.recovery)
 
     @property
-    def heads(self) -> Mapping[str, str]:
+    def _heads(self) -> Mapping[str, str]:
         """The columns that `table` renames."""
         return {
             "failed_requests": f"failed requests from the outage to {format_time(MAX_RECOVERY_TIME)} after it",
@@ -118,7 +112,7 @@ class RecoveryByClients(Result):
     @property
     def _short_table(self) -> TitledTable:
         """The figures alone. The advice has the setting and the drawback of the recommended row."""
-        return TitledTable("", self.to_frame().drop(columns=["setting", "drawback"]).rename(columns=dict(self.heads)))
+        return TitledTable("", self.to_frame().drop(columns=["setting", "drawback"]).rename(columns=dict(self._heads)))
 
     @property
     def parts(self) -> Mapping[str, Shown]:

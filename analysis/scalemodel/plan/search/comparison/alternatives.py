@@ -21,7 +21,7 @@ from ...file.inputs.normalise import as_in_a_file
 from ...file.inputs.plain_numbers import question_choices
 from ...file.inputs.stated_hits import memory_changes
 from ...file.inputs.stated_speeds import machine_changes, scaled_keys
-from ...values.taught import forwarded
+from ...values.forwarded import forwarded
 from .evaluated_option import EvaluatedOption
 from .evaluated_option import Figures as Figures  # stored comparisons name this module
 from .option_sizes import resize_for_load, size_with_quorum, size_without_quorum
@@ -74,12 +74,8 @@ class ComparedOption:
     holds = forwarded("_record", EvaluatedOption.holds)
     headroom = forwarded("_record", EvaluatedOption.headroom)
     cost = forwarded("_record", EvaluatedOption.cost)
-    bill = forwarded("_record", EvaluatedOption.bill)
     nodes = forwarded("_record", EvaluatedOption.nodes)
-    notes = forwarded("_record", EvaluatedOption.notes)
-    remaining_cause = forwarded("_record", EvaluatedOption.remaining_cause)
     tolerates = forwarded("_record", EvaluatedOption.tolerates)
-    figures = forwarded("_record", EvaluatedOption.figures)
 
     @cached_property
     def _record(self) -> EvaluatedOption:
@@ -217,7 +213,7 @@ def with_varied_values(
         raise InputError(next(iter(errors.values())))
     for key, values in () if is_typed else choices.items():
         try:
-            full_key = options[0].plan.full_key(key)
+            full_key = options[0].plan._full_key(key)
         except InputError:  # only a later plan has this key
             continue
         question_choices(full_key, values, options[0].plan._tables)
@@ -244,7 +240,7 @@ def _fitted_option(
 
 
 def _changed_option(option: ComparedOption, name: str, values: Mapping[str, Any], *, is_typed: bool) -> ComparedOption:
-    keys = {option.plan.full_key(key): value for key, value in values.items()}
+    keys = {option.plan._full_key(key): value for key, value in values.items()}
     change = {key: parsed_value(option.plan, key, value, is_typed=is_typed) for key, value in keys.items()}
     plan, moved_speeds, dropped_keys = option.plan._changed(change)
     removals = (

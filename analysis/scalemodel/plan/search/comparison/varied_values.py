@@ -37,7 +37,7 @@ def text_as_read(plan: BaseDescription, key: str, value: Any) -> str:
 
 def _as_in_file(plan: BaseDescription, key: str, value: Any) -> Any:
     with suppress(InputError):
-        return parsed_value(plan, plan.full_key(key), value, is_typed=True)
+        return parsed_value(plan, plan._full_key(key), value, is_typed=True)
     return None
 
 

@@ -213,7 +213,7 @@ def _report(
             f"The current design ({_size_and_cost(current)}) {'meets' if current.holds else 'misses'} its targets.",
             _local_disk_note(choices),
             cost_scope_note(best),
-            plan.medians,
+            plan._medians,
         ],
         details=best._resource_notes,
         json_fields={"designs": rows},

@@ -130,7 +130,7 @@ class SystemSearch:
     @cached_property
     def choices(self) -> Mapping[str, Sequence[Any]]:
         """The values of each key."""
-        return read_choices(self.plan, self.stated_choices) if self.stated_choices else self.plan.choices
+        return read_choices(self.plan, self.stated_choices) if self.stated_choices else self.plan._choices
 
     @cached_property
     def system(self) -> System:
