@@ -32,14 +32,7 @@ LatencyReader = Callable[[Any], Floats]
 
 
 def latency_reader(examples: list[str], unit: float | str | None) -> LatencyReader | None:
-    """Return the reader for a log, given some of its lines after the size. `unit` is that of bare numbers.
-
-    Examples
-    --------
-    >>> lines = ['"-" "curl/8" 1.026 1.000, 0.026', '"-" "curl/8" 0.004 -']
-    >>> latency_reader(lines, None)(pa.array(lines)).tolist()
-    [1.026, 0.004]
-    """
+    """Return the reader for a log, given some of its lines after the size. `unit` is that of bare numbers."""
     if named := _usual_matches(_NAMED, examples):
         return partial(_matched_seconds, _NAMED, _bare_unit(named, unit))
     trailing = _usual_matches(_TRAILING, examples)

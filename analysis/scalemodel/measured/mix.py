@@ -14,12 +14,6 @@ def mix_weights(kind: Ints, count: Floats, in_sample: Bools, load: Floats) -> Fl
 
     The quietest stage of a test may have mostly cheap requests. A kind of which the sample has too few to be weighted
     gets more from the rows with the lowest `load`. It gets no more than it needs, because they may have queued.
-
-    Examples
-    --------
-    >>> kind, in_sample = np.array([0, 0, 1, 1]), np.array([True, False, False, False])
-    >>> mix_weights(kind, np.full(4, 1000.0), in_sample, np.array([1.0, 2, 3, 4])).tolist()
-    [0.5, 0.0, 0.5, 0.0]
     """
     totals = np.bincount(kind, count)
     sampled = np.bincount(kind, count * in_sample)
@@ -40,11 +34,6 @@ def main_kinds(kind: Ints, count: Floats, seconds: Floats, windows: int) -> Bool
     """Return the rows of the kind with the most total time, given the requests and the total seconds of each row.
 
     If that kind is too rare to be compared between the windows of the log, the next ones are added.
-
-    Examples
-    --------
-    >>> main_kinds(np.arange(3), np.array([900.0, 50, 50]), np.array([1.0, 4, 2]), windows=4).tolist()
-    [False, True, False]
     """
     order = np.argsort(-np.bincount(kind, seconds), kind="stable")
     last = np.searchsorted(np.cumsum(np.bincount(kind, count)[order]), MIN_REQUESTS_OF_KIND * windows)
@@ -55,11 +44,6 @@ def common_share(part: Floats, whole: Floats, seconds: Floats) -> float:
     """Return the share of a log's work that the mix of a part of it has too, given the requests of each kind.
 
     The work of a kind is its total seconds. In a log without latencies, it is its number of requests.
-
-    Examples
-    --------
-    >>> common_share(np.array([10.0, 0]), np.array([90.0, 10]), seconds=np.array([1.0, 3]))
-    0.25
     """
     relative_shares = part / max(part.sum(), 1e-9) / (whole / whole.sum()).clip(1e-12)
     return float(np.average(relative_shares.clip(max=1), weights=seconds if seconds.any() else whole))
