@@ -16,6 +16,7 @@ from scalemodel.placement import (
     movement,
     rebalance_time,
 )
+from scalemodel.placement.rebalancing import one_fewer, one_more
 from scalemodel.streams import random_keys
 
 RING = HashRing(Topology.grid(9, zones=3), vnodes=16)
@@ -232,3 +233,8 @@ def test_one_dead_node_can_be_given_by_its_name():
     """The two survivors each send a sixth of the data."""
     shrunk = movement(JumpHash(3), JumpHash(2))
     assert rebalance_time(shrunk, 6e8, 1e6, dead="n2").longest == pytest.approx(100, rel=0.01)
+
+
+def test_a_resize_adds_a_new_name_or_removes_the_middle_node():
+    assert one_more(HashRing(3)).nodes == ("n0", "n1", "n2", "new-1")
+    assert one_fewer(HashRing(4)).nodes == ("n0", "n2", "n3")
