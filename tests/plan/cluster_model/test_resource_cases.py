@@ -83,9 +83,10 @@ def test_small_keys_take_more_memory_than_their_values(system, nodes):
 def test_no_number_of_members_helps_etcd_with_twenty_gigabytes():
     answer = plan("etcd", 500, 0.9, 2_000_000, "10 kB", 3, "i4i.xlarge").evaluate()
     assert (answer.holds, answer.fix) == (False, None)
-    assert used(answer)["database size"] == pytest.approx(20e9 / (8 * GiB))
+    assert used(answer)["database size"] == pytest.approx(20e9 / (2 * GiB))
+    assert "split the data" in answer.verdict.lower()
     large = plan("etcd", 500, 0.9, 300_000, "10 kB", 3, "i4i.xlarge").evaluate()
-    assert large.holds
+    assert (large.holds, list(large.fix.change)) == (False, ["placement.advised_data"])
     assert "2 GiB" in large.verdict
 
 

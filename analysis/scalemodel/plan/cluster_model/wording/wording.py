@@ -24,7 +24,7 @@ from ..design.design import Design
 from ..model import ClusterModel, fewest_nodes
 from ..moves.machines import can_change_machine
 from ..moves.moves import MIN_ZONES
-from ..moves.quota_remedies import raised_quotas
+from ..moves.quota_remedies import DATABASE_QUOTA, raised_quotas
 from ..moves.sizes import (
     MAX_NODES,
     MAX_NODES_FOR_NOTES,
@@ -358,7 +358,9 @@ class ClusterWording:
     def _exceeded_quota(self) -> str:
         """The key of the limit that is exceeded most. Empty if there is none, or if a quota can be raised."""
         quota = self.cluster.model.closest_quota
-        return quota.key if quota is not None and quota.share > 1 and not any(raised_quotas(self.cluster)) else ""
+        if quota is None or quota.share <= 1 or any(raised_quotas(self.cluster)):
+            return ""
+        return "max_data" if quota.key == DATABASE_QUOTA else quota.key  # no quota is granted above that limit
 
     @property
     def _bottleneck(self) -> str:

@@ -73,6 +73,8 @@ def title_suffix(estimates: Sequence[Estimate]) -> str:
 
 def shortfall_clause(estimate: Estimate) -> str:
     """Write the end of a decision whose design misses a target at the adverse end of a guess."""
+    if estimate.variation.name == "placement":  # it is chance, and no value that can be worse
+        return "A target may be missed if hot keys collide"
     verb = "are" if GUESSES[estimate.variation.name].is_plural else "is"
     return f"A target may be missed if {subject_of(estimate)} {verb} worse than assumed"
 
