@@ -245,12 +245,12 @@ def harmed_plans(form, number, folder):
     """Return a plan that passes, and each change with which it fails. No system can have some of the clusters."""
     base, harm = plan_of("system" if form == "system" else "cluster", number)
     evaluation = evaluation_of(form, base, folder)
-    if not (evaluation and evaluation.holds):
+    if evaluation is None or not evaluation.holds:
         assert form not in ROOTS, read_plan(folder / "alone.toml").evaluate().broken
         return base, []
     changes = filter(None, [harm, *stricter_targets(form, base, evaluation)])
     evaluations = [(change, evaluation_of(form, merged(base, change), folder)) for change in changes]
-    return base, [change for change, evaluation in evaluations if evaluation and not evaluation.holds]
+    return base, [change for change, evaluation in evaluations if evaluation is not None and not evaluation.holds]
 
 
 def is_set(tables, path):
