@@ -91,7 +91,7 @@ def written(page: Path, folder: Path) -> str:
 def _with_output(example: str) -> str:
     command, _, shown = example.partition("\n")
     run = CliRunner().invoke(main, shlex.split(command)[1:], catch_exceptions=False)
-    if run.exit_code != 0 and "FAIL" not in run.stdout:
+    if run.exit_code != 0 and not re.search("FAIL|NOT CONFIRMED", run.stdout):
         raise RuntimeError(f"{command} exits with {run.exit_code}: {run.output}")
     output = run.stdout
     if shown.endswith(DOTS):

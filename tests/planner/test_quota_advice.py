@@ -47,7 +47,9 @@ def test_a_quota_that_lasts_needs_no_change():
 def test_the_forecast_does_not_say_that_nothing_is_needed():
     answer = table(36_000, "50%").ask("forecast")
     assert starts_with(answer.decision, snapshot("Change to a quota of {} write units within {} months"), "68,000", 3)
-    assert answer.steps[["months", "change", "reason"]].values.tolist() == [[3, answer.recommended.change, "quota"]]
+    assert answer.steps[["months", "change", "reason"]].values.tolist() == [
+        [3, answer.recommended.change, "quota usage"]
+    ]
     assert answer.recommended.change == {"placement.max_write_units": 68_000}
 
 
@@ -55,7 +57,7 @@ def test_the_forecast_does_not_say_that_nothing_is_needed():
 def test_a_quota_is_raised_in_its_own_month_before_a_later_step():
     plan = table(36_000, "50%", cluster={"pricing": "on-demand"})
     steps = plan.replace(cost=1.3 * plan.evaluate().cost).forecast().steps
-    assert steps["reason"].tolist() == ["quota", "budget"]
+    assert steps["reason"].tolist() == ["quota usage", "budget"]
     assert steps["months"].tolist() == [3, 8], "the mean load is 1.3 times as high after 7.8 months"
     assert "quota" not in steps["label"][1]
 
@@ -109,5 +111,5 @@ def test_a_table_in_a_system_gets_its_quota():
         stores={"db": {"system": "dynamodb", "objects": 10**8, "object_bytes": 500}},
     )
     evaluation = plan.evaluate()
-    assert evaluation.holds
+    assert not evaluation.holds
     assert evaluation.recommended.change == {"stores.db.max_write_units": 60_000}

@@ -103,7 +103,9 @@ def test_each_row_has_the_downtime_of_the_plan_with_its_replicas(system, nodes, 
 def test_the_leader_moves_to_the_region_with_the_majority():
     plan = plan_of("etcd", {"regions": {"us-west-2": 3, "us-east-1": 4}})
     assert plan.leader_placement().region == "us-east-1"
-    option = plan.replace(write_p99="20 ms").evaluate().recommended
+    assert plan.replace(write_p99="20 ms").evaluate().recommended is None  # half of the clients are a continent away
+    clients = {"workload.regions": {"us-west-2": "0%", "us-east-1": "100%"}}
+    option = plan.replace(write_p99="20 ms", **clients).evaluate().recommended
     assert list(option.change["cluster.regions"].items()) == [("us-east-1", 4), ("us-west-2", 3)]
 
 

@@ -35,7 +35,7 @@ def primary(rate, **tables):
 )
 def test_the_cpu_cost_decides_within_a_factor_of_3_of_the_limit(utilisation, expected):
     highest_rate = primary(1).evaluate().limit.factor
-    assert estimates(primary(highest_rate * utilisation / 0.7)) == expected
+    assert estimates(primary(highest_rate * utilisation / 0.7).replace(max_connections=5_000)) == expected
 
 
 @pytest.mark.slow
@@ -43,7 +43,7 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
     plan = Plan.of(
         system="postgresql",
         workload={"rate": 2_000_000, "read_fraction": 0.99},
-        cluster={"nodes": 50, "zones": 3, "machine": "r6i.24xlarge"},
+        cluster={"nodes": 50, "zones": 3, "machine": "r6i.24xlarge", "max_connections": 5_000},
         placement={"reads_from": "replicas"},
         targets={"read_p99": "20 ms", "utilisation": "60%"},
     )
@@ -66,7 +66,7 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
 def test_a_stated_or_observed_speed_is_no_estimate():
     plan = primary(40_000)
     assert estimates(plan) == {"cpu": "verdict"}
-    assert plan.evaluate().title.endswith("(an estimate)")
+    assert plan.evaluate().title.endswith("not confirmed (state cluster.cpu)")
     assert estimates(plan.replace(capacity=60_000)) == {}
     assert estimates(primary(12_000, observed=CONTEXT | {"cpu": "45%"})) == {}
 

@@ -239,7 +239,8 @@ def test_a_verdict_has_one_line_of_notes_and_a_forecast_has_it_too(starters):
     line = "Not checked: network and disk bandwidth (set workload.object_bytes). "
     line += "Assumed: uniform keys (set workload.alpha)."
     assert one_line(str(plan.evaluate()).split("\n\n")[-1]).startswith(f"{line} PASS")
-    assert line in one_line(plan.forecast())
+    assert line in one_line(plan.replace(max_connections=1_000).forecast())
+    assert "node latency" in one_line(plan.forecast())  # it sets the use of the default limit of connections
 
 
 @pytest.mark.weekly
@@ -337,4 +338,5 @@ def test_a_new_cap_does_not_hide_less_hardware_from_the_gate(tmp_path, before, a
     base.write_text(CAPPED.format(keys=before), encoding="utf-8")
     path.write_text(CAPPED.format(keys=after), encoding="utf-8")
     assert read_plan(path).evaluate().holds
-    assert CliRunner().invoke(main, ["check", str(path), "--base", str(base)]).exit_code == (not passes)
+    output = CliRunner().invoke(main, ["check", str(path), "--base", str(base)]).output
+    assert output.startswith(f"{path}: {'NOT CONFIRMED (state observed.iops)' if passes else 'FAIL'}")

@@ -181,12 +181,12 @@ def test_an_autoscaled_service_has_the_nodes_of_its_peak():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["check", "forecast", "optimize", "compare --vary nodes=3,4"])
-def test_commands_warn_once_of_a_quiet_reading(tmp_path, command):
+def test_commands_name_the_guess_behind_a_quiet_reading(tmp_path, command):
     plan = observed(4000, 0.2).replace(growth=0.1)
     path = tmp_path / "plan.toml"
     path.write_text("\n".join(f"{key} = {toml(plan.value(key))}" for key in (*TABLES, "observed")), encoding="utf-8")
     output = CliRunner().invoke(main, [*command.split(), str(path)]).output
-    assert " ".join(output.split()).count("only 33% of the planned peak") == 1
+    assert "CPU time at a higher load" in " ".join(output.split())
 
 
 def test_events_and_growth_do_not_make_a_reading_quiet():

@@ -9,7 +9,7 @@ from scalemodel import Plan
 COCKROACH = """
 system = "cockroachdb"
 workload = { rate = 9_000, peak = 2.4, read_fraction = 0.65, data = "900 GB", object_bytes = "600 B", alpha = 0.6 }
-targets = { utilisation = "65%", tolerate = "region", read_p95 = "20 ms" }
+targets = { utilisation = "65%", tolerate = "region" }
 [cluster]
 regions = { us-east-1 = 6, us-east-2 = 6, ca-central-1 = 6 }
 zones = 3
@@ -70,7 +70,7 @@ def test_a_layout_that_follows_from_its_total_keeps_todays_machine(plan, change,
 
 @pytest.mark.slow
 def test_the_table_names_the_regions_only_if_they_differ(plan):
-    plan = plan.with_values({"workload.alpha": 0, "targets.read_p95": None, "targets.tolerate": None})
+    plan = plan.with_values({"workload.alpha": 0, "targets.tolerate": None})
     sizes = [dict(zip(REGIONS, nodes, strict=True)) for nodes in ((6, 6, 6), (9, 6, 3))]
     assert cells(plan.compare(**{"cluster.regions": sizes}), "cluster.regions") == ["6 + 6 + 6", "9 + 6 + 3"]
     orders = [sizes[0], dict(reversed(sizes[0].items()))]
@@ -78,6 +78,6 @@ def test_the_table_names_the_regions_only_if_they_differ(plan):
 
 
 @pytest.mark.slow
-def test_the_row_of_another_region_has_the_percentile_of_its_target(plan):
-    labels = plan.compare(replicas=[3]).in_words["option"]
-    assert [label for label in labels if " in " in label] == ["read p95 in ca-central-1"]
+def test_the_row_of_the_slowest_region_has_the_percentile_of_its_target(plan):
+    (p95,) = cells(plan.replace(read_p95="20 ms").compare(replicas=[3]), "read p95")
+    assert float(p95.split()[0]) == pytest.approx(1000 * plan.design.trip("ca-central-1"), abs=2.5)

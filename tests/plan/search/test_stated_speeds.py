@@ -179,18 +179,19 @@ def test_check_fails_a_smaller_machine_with_the_old_capacity(tmp_path, monkeypat
 
 
 @pytest.mark.slow
-def test_check_accepts_a_new_measurement_and_a_machine_that_is_still_enough(tmp_path, monkeypatch):
+def test_check_accepts_a_smaller_machine_only_if_the_scaled_capacity_is_enough(tmp_path, monkeypatch):
     start_repository(tmp_path, monkeypatch, WALLET)
     change(("2xlarge", "large"), ("22_000", "21_000"), text=WALLET)
     result = review()
-    assert result["passed"]
-    assert [note.partition(". ")[0] for note in result["notes"]] == [
-        "Warning: this change passes only with its new cluster.capacity"
+    assert [problem.partition(". ")[0] for problem in result["problems"]] == [
+        "This change passes only with its new cluster.capacity"
     ]
     change(("2xlarge", "xlarge"), ("nodes = 12", "nodes = 24"), text=WALLET)
-    assert review()["passed"]
+    assert "misleads the next change" in review()["problems"][0]
     assert "`capacity = 11000`" in review()["notes"][0]
-    assert not review("--min-headroom", "60%")["passed"]  # as written, the headroom is over 100%
+    change(("2xlarge", "xlarge"), ("nodes = 12", "nodes = 24"), ("22_000", "11_000"), text=WALLET)
+    assert review()["passed"]
+    assert not review("--min-headroom", "60%")["passed"]
 
 
 def test_check_fails_a_plan_that_passes_only_with_a_scaled_capacity(tmp_path, monkeypatch):
