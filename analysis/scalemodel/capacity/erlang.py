@@ -128,7 +128,7 @@ def _non_negative_array(values: ArrayLike, name: str, hint: str) -> Floats:
 def _erlang_b_by_recursion(servers: Floats, load: Floats) -> Floats:
     """Return Erlang B for a small whole number of servers, by recursion."""
     inverse = np.ones(load.shape)
-    with np.errstate(divide="ignore"):
+    with np.errstate(divide="ignore", over="ignore"):  # an infinite inverse is a probability of 0
         for c in range(1, int(servers.max(initial=0)) + 1):
             inverse = np.where(c <= servers, 1 + c / load * inverse, inverse)
     return np.asarray(1 / inverse)

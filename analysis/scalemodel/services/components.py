@@ -522,8 +522,15 @@ class System:
             for call in self.called_by(part):
                 self._check_component(call.to, f"a call of {part.name}")
         assert self.order is not None  # rejects cycles
+        self._route_consumers()
         if self.has_pools:
             self._assign_pools()
+
+    def _route_consumers(self) -> None:
+        """Take the consumers of partitions out of round robin. No balancer spaces out their messages or their calls."""
+        consumers = (self.parts[part.consumer.to] for part in self.parts.values() if part.consumer and part.partitions)
+        if routed := {part.name: part.routed("least") for part in consumers if part.routing == "round robin"}:
+            object.__setattr__(self, "parts", FrozenMapping({**self.parts, **routed}))
 
     @cached_property
     def has_pools(self) -> bool:

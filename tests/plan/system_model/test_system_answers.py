@@ -452,7 +452,7 @@ def test_a_system_that_costs_too_much():
 @pytest.mark.slow
 def test_the_cheapest_design_may_have_more_nodes():
     """Of all numbers of nodes, 13 and 16 cost least, 73,000 a year, and 14 and 13 are the fewest for 76,500."""
-    node = {"nodes": 12, "workers": 1, "latency": "10 ms"}
+    node = {"nodes": 12, "workers": 1, "latency": "10 ms", "routing": "least"}
     plan = Plan.of(
         requests={"GET /": {"rate": 900, "service": "a", "p99": "80 ms"}},
         services={"a": node | {"price": 5_000, "calls": ["b"]}, "b": node | {"price": 500}},
