@@ -72,6 +72,24 @@ def test_a_standby_region_serves_only_after_a_failover():
     assert [SystemState(system).utilisation("web"), after_failover.utilisation("web")] == pytest.approx([0.6, 0.6])
 
 
+@pytest.mark.parametrize(("span", "partitions"), [("stretched", 12), ("per_region", 4)])
+def test_the_active_region_reads_all_partitions_of_a_stretched_queue(span, partitions):
+    queue = {"system": "kafka", "nodes": 9, "partitions": 12, "span": span, "consumer": "worker"}
+    services = {"worker": {"nodes": 6, "workers": 8, "latency": "1 ms"}}
+    tables = in_regions(*REGIONS) | {"workload": {"regions": {US: 1}}, "queues": {"jobs": queue}}
+    system = plan_of(["jobs"], 500, services, **tables).system
+    assert SystemState(system).utilisation("worker") == pytest.approx(0.5 / partitions)
+
+
+@pytest.mark.parametrize("tables", [{"workload": {"regions": {US: 1}}}, {"targets": {"tolerate": "region"}}], ids=str)
+def test_advice_has_the_partitions_that_the_busiest_region_needs(tables):
+    """One region handles all messages, which takes 15 workers. So it needs 16 partitions, as does the other."""
+    queues = {"jobs": {"system": "kafka", "nodes": 6, "partitions": 12, "consumer": "worker"}}
+    services = {"worker": {"nodes": 12, "workers": 8, "latency": "5 ms"}}
+    plan = plan_of(["jobs"], 3_001, services, queues=queues, **in_regions(US, EU), **tables)
+    assert plan.evaluate().change == {"queues.jobs.partitions": 32}
+
+
 def test_clients_make_a_round_trip_to_a_service_in_another_region():
     plan = plan_of([], services={"web": WEB | {"regions": 1}}, workload={"regions": {EU: 1}}, **in_regions(US, EU))
     assert p99_of(plan) == pytest.approx(0.07, rel=0.01)

@@ -234,6 +234,8 @@ class _Unfolding:
         assert queue.consumer is not None
         regions = self._regions(queue.name)
         clusters = queue.rules.clusters if isinstance(queue.rules, QueueRules) else queue.regions
+        if clusters == 1 and (queue.name, region) in self._reached:  # idle consumers leave their partitions to others
+            regions = [start for start in regions if (queue.name, start) in self._reached]
         end = self._end(queue.consumer.to, region)
         own_partitions = (
             _share_of(partitions, len(regions) if clusters == 1 else clusters, index)
@@ -241,6 +243,24 @@ class _Unfolding:
             if self._end(queue.consumer.to, start) == end
         )
         return max(sum(own_partitions), 1)
+
+    @cached_property
+    def _reached(self) -> set[tuple[str, int]]:
+        """The components that receive calls, each with the regions in which it does."""
+        system = self._system
+        reached = set[tuple[str, int]]()
+
+        def visit(name: str, region: int) -> None:
+            if (name, region) not in reached:
+                reached.add((name, region))
+                for call in system.calls_of(system.parts[name]):
+                    visit(call.to, self._end(call.to, region))
+
+        for service in {request.service for request in system.requests}:
+            for start in client_shares(system, system.parts[service]):
+                for end in nearest(system, start, self._regions(service)):
+                    visit(service, end)
+        return reached
 
     def _requests(self, request: Request) -> Iterator[tuple[Origin, Request]]:
         """Yield the copies of a request. The clients of a failed region go to the nearest, and split if several are."""

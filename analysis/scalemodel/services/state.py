@@ -83,6 +83,16 @@ class SystemState:
         """Return the calls per second that a component would receive if each region had as many as the busiest."""
         return max(len(state.network.copies[name]) * state.arrivals[copy].rate for state, copy in self._copies(name))
 
+    def busiest_region(self, queue: str) -> tuple[float, int]:
+        """Return the share of a queue's messages in its busiest region, and the regions that divide its partitions."""
+        part = self.system.parts[queue]
+        clusters = part.rules.clusters if isinstance(part.rules, QueueRules) else part.regions
+        state, busiest = max(self._copies(queue), key=lambda entry: entry[0].arrivals[entry[1]].rate)
+        rates = [rate for copy in state.network.copies[queue] if (rate := state.arrivals[copy].rate)]
+        if not rates:
+            return 1.0, 1
+        return state.arrivals[busiest].rate / math.fsum(rates), clusters if clusters > 1 else len(rates)
+
     @cached_property
     def requests(self) -> dict[str, float]:
         """Requests per second of each type. The rates of users depend on the response times."""
@@ -122,14 +132,14 @@ class SystemState:
         """Return the share of its throughput that a component needs."""
         if name not in self._utilisations:
             if isinstance((part := self.system.parts[name]).rules, QueueRules):
-                utilisation = store_use(part, Arrivals(self._queue_rate(name)), self.lost)[0]
+                utilisation = store_use(part, Arrivals(self.queue_rate(name)), self.lost)[0]
             else:
                 utilisation = max(state.utilisation(copy) for state, copy in self._copies(name))
             self._utilisations[name] = utilisation
         return self._utilisations[name]
 
-    def _queue_rate(self, name: str) -> float:
-        """Return the rate of a vendor's queue. Its rules spread that rate evenly over its clusters."""
+    def queue_rate(self, name: str) -> float:
+        """Return the rate by which a component is judged. A vendor's queue spreads it evenly over its clusters."""
         rules = self.system.parts[name].rules
         return self.even_rate(name) if isinstance(rules, QueueRules) and rules.clusters > 1 else self.rate(name)
 
@@ -139,8 +149,8 @@ class SystemState:
 
     def scarcest(self, name: str) -> tuple[str, float]:
         """Return the vendor limit that a queue is closest to, and the share used; no name for other components."""
-        mean_rate = self.rate(name) / self.load if self.load else 0.0
-        return scarcest_limit(self.system.parts[name], self._queue_rate(name), mean_rate, self.lost)
+        mean_rate = self.queue_rate(name) / self.load if self.load else 0.0
+        return scarcest_limit(self.system.parts[name], self.queue_rate(name), mean_rate, self.lost)
 
     def threads(self, name: str) -> float | None:
         """Share of its threads that are held; None without a limit."""

@@ -45,7 +45,7 @@ def resources_of(model: MeasuredSystem, state: SystemState, name: str) -> dict[s
 
 def _own_resources(model: MeasuredSystem, state: SystemState, name: str) -> dict[str, float]:
     part = model.system.parts[name]
-    rate = state.rate(name)
+    rate = state.queue_rate(name)
     if isinstance(part.rules, QueueRules):
         mean = rate / state.load
         limit_shares = {**part.rules.retention_use(mean), **part.rules.through(rate, state.lost)}

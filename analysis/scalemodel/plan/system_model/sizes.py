@@ -146,7 +146,7 @@ def minimum_sizes(system: System) -> Sizes:
             if part.rules is None:
                 nodes = _enough_nodes(grown_system, part, nodes, _nodes_needed(state, part, limit), situation)
             elif isinstance(part.rules, QueueRules):
-                nodes = _enough_brokers(part.rules, nodes, state.rate(name), situation, limit)
+                nodes = _enough_brokers(part.rules, nodes, state.queue_rate(name), situation, limit)
         if nodes > part.nodes:
             sizes[name] = nodes
     return sizes
@@ -158,12 +158,13 @@ def _queue_sizes(
     """Yield what queues and their consumers need at a load, besides nodes."""
     for name, part in system.parts.items():
         if isinstance(part.rules, QueueRules):
-            for key, size in part.rules.queue.needed(state.rate(name) / limit).items():
+            for key, size in part.rules.queue.needed(state.queue_rate(name) / limit).items():
                 yield f"{name}.{key}", size
         if part.consumer is not None and part.partitions is not None:
             consumer = system.parts[part.consumer.to]
             workers = state.rate(consumer.name) / consumer.node_rate * consumer.workers / limit
-            yield partitions_of(part), math.ceil(workers - 1e-9)
+            share, regions = state.busiest_region(name)
+            yield partitions_of(part), regions * math.ceil(share * workers - 1e-9)
         if part.scale is not None:
             needed_nodes = state.even_rate(name) / consumed_rate(system, part, situation.load, situation.lost) / limit
             partitions = [
