@@ -163,7 +163,9 @@ def _queue_sizes(
         if part.consumer is not None and part.partitions is not None:
             consumer = system.parts[part.consumer.to]
             workers = state.rate(consumer.name) / consumer.node_rate * consumer.workers / limit
-            share, regions = state.busiest_region(name)
+            failed_regions = tuple(level for level in situation.lost if level == "region")
+            after_failover = SystemState(state.system, state.load, failed_regions) if failed_regions else state
+            share, regions = after_failover.busiest_region(name)
             yield partitions_of(part), regions * math.ceil(share * workers - 1e-9)
         if part.scale is not None:
             needed_nodes = state.even_rate(name) / consumed_rate(system, part, situation.load, situation.lost) / limit
