@@ -146,6 +146,12 @@ def test_without_a_log_the_memory_follows_the_observed_hits(notebook):
     assert float(memory) == pytest.approx(250 * (math.log(0.15) / math.log(0.13)) ** 5, rel=0.01)
 
 
+def test_the_end_of_an_estimate_is_not_called_the_best_that_any_size_reaches(notebook):
+    sentences = notebook("08", hit_ratio=0.95)
+    assert bold_figures(sentences)[0] == pytest.approx(100 * (1 - 0.13 ** (4**0.2)), abs=0.05)
+    assert "No size" not in sentences["first-figure"]
+
+
 def majority_downtime(replicas, node, zone=0.0001):
     """Return the seconds per year without a majority, if each replica has its own zone."""
     down = 1 - (1 - node) * (1 - zone)

@@ -28,7 +28,8 @@ class CacheTarget:
     hit_ratio : float
         The target, from 0 to 1. It is the best ratio instead if `is_reached` is False.
     is_reached : bool
-        Whether some size reaches the hit ratio that was asked for.
+        Whether the curve reaches the hit ratio that was asked for. A curve from observed hits ends at four times
+        their memory, so a larger cache may still reach it.
     objects : int
         The objects that the cache holds.
     memory : float
@@ -118,7 +119,10 @@ class CacheTarget:
         ratio, is_reached, objects = _smallest_size(curve, _share(hit_ratio))
         basis = "This is estimated from the popularity of the keys. It includes the misses after writes and expiries."
         if curve.method == "one observation":
-            basis = "This is estimated from the observed hits, for a quarter to four times their memory."
+            basis = (
+                "This is estimated from the observed hits. The rule was tested from a quarter to four times their "
+                "memory, and counts no gain above that."
+            )
         return cls(ratio, is_reached, objects, objects * answer.object_memory, basis, curve)
 
 
