@@ -152,6 +152,12 @@ def test_the_end_of_an_estimate_is_not_called_the_best_that_any_size_reaches(not
     assert "No size" not in sentences["first-figure"]
 
 
+def test_the_loads_surround_a_hundredth_of_the_objects_if_no_cache_saves_money():
+    workload = {"rate": 1000, "read_fraction": 1, "objects": 10**9, "alpha": 0, "object_bytes": 100}
+    plan = Plan.of(system="cassandra", workload=workload, cluster={"nodes": 3, "machine": "i4i.2xlarge"})
+    assert list(plan.cache_size().loads["hit_ratio"]) == pytest.approx([0.0025, 0.005, 0.01, 0.02, 0.04], rel=0.01)
+
+
 def majority_downtime(replicas, node, zone=0.0001):
     """Return the seconds per year without a majority, if each replica has its own zone."""
     down = 1 - (1 - node) * (1 - zone)
