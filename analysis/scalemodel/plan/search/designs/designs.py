@@ -60,6 +60,7 @@ class Designs(Shown):
     _find_rows: Callable[[], list[Row]]
     _write_report: Callable[[], DesignReport]
     _runners_up: tuple[Fix[Any], ...] = ()
+    _progress: bool = True  # whether the members that are built on first use may show their progress
     hedge: Hedge | None = None
 
     @property

@@ -146,6 +146,7 @@ def explore(
         _summary=summary,
         _find_rows=rows.copy,
         _write_report=partial(exploration_report, space, search.current, summary, rows, best_row, remedy),
+        _progress=progress,
     )
 
 

@@ -77,11 +77,15 @@ def optimum_report(
     size = f"{nodes_of(system):,} nodes (now {nodes_of(search.system):,})"
     if (cost := best.sized_for.cost) is not None:
         size += f", {per_year(cost, search.current._decision.words.currency)}"
+    decision = f"{criterion} design that meets {_targets_met(best)}: {size}"
+    node_counts = f"Node counts: {_sizes_text(system, search.system)}"
+    advice = change_advice(summary)
     return DesignReport(
-        title=f"Best design for {evaluation.title}. {criterion} design that meets {_targets_met(best)}: {size}",
-        advice=change_advice(summary),
+        title=f"Best design for {evaluation.title}. {decision}",
+        advice=advice,
         plot=evaluation.plot,
-        notes=[f"Node counts: {_sizes_text(system, search.system)}"],
+        notes=[node_counts],
+        json_fields={"verdict": joined(f"{decision}.", node_counts, *advice, *summary.notes, evaluation.verdict)},
         details=[evaluation._qualified_finding, *evaluation._note_texts],
         evaluation=evaluation,
         shows_checks=True,
