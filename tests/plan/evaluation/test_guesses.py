@@ -11,7 +11,7 @@ from wording import says, starts_with
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
-from scalemodel.plan.file.descriptions.observed_drift import missing_context
+from scalemodel.plan.file.descriptions.observed_context import missing_context
 from scalemodel.plan.report.page import page_parts
 from scalemodel.plan.search.comparison.comparing import compare
 

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from scalemodel import read_plan
 from scalemodel.cli import main
-from scalemodel.plan.file.descriptions.observed_drift import missing_context
+from scalemodel.plan.file.descriptions.observed_context import missing_context
 from scalemodel.plan.file.tables.timeline import Timeline
 from scalemodel.plan.review.observations import true_version
 from scalemodel.plan.review.result import Review

@@ -6,7 +6,7 @@ from dataclasses import replace
 from ..._planner.fix import Fix, Search
 from ..._planner.interface import M
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
-from ..file.descriptions.observed_drift import context_of_change
+from ..file.descriptions.observed_context import context_of_change
 
 
 def fix_with_context(fix: Fix[M], components: Sequence[CalibratedComponent]) -> Fix[M]:

@@ -11,7 +11,7 @@ from ...cluster_model.state.assumed_values import assumed_cpu
 from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import End, Stated, Variation, store_variations, with_speed
 from ...values.guesses import PLACEMENT_CONFIDENCE, Settlement
-from .estimates import client_variations
+from .input_variations import client_variations
 from .observed_speed import (
     busy_slowdown,
     family_variation,

@@ -51,7 +51,7 @@ from ...values.guesses import (
     failover_variation,
 )
 from ...values.round_trips import known_round_trips
-from .estimates import client_variations
+from .input_variations import client_variations
 from .observed_speed import (
     busy_slowdown,
     family_variation,

@@ -1,25 +1,27 @@
-"""Edits of a plan's file that would change its corrections, and the context with which [observed] prevents that."""
+"""How far an edit of a plan's file moves the corrections of its observation, although nothing was measured again.
+
+A *correction* makes the model reproduce a measurement on the observed design. That design is the plan with the
+keys of [observed], so an edit of any other key also rewrites what was observed. A correction's move is its *drift*.
+
+For example, a cluster that reads at ONE was observed at 60% CPU, where the model predicts 30%. The correction is a
+factor of 2. If the file is edited to read at QUORUM, it claims that this level was observed at 60%. The model predicts
+45% for it, so the factor falls to 1.33. That is a drift of 33%, and the stronger level seems to cost nothing.
+`observed_context.py` finds the keys that prevent it.
+"""
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
 from ...._base.mapping import without_none
-from ....display import format_bytes
 from ....errors import InputError
-from ....stores.any_store import CONTENTION_KEY
 from ...cluster_model.design.calibration import Calibration, Correction
-from ...cluster_model.wording.calibration_notes import CalibratedComponent
-from ...values.names import canonical_key
-from ..inputs.defaults import fill_in
-from ..inputs.differences import PER_PLACE_KEYS, KeyValue, differences, flattened
+from ..inputs.differences import flattened
 from ..inputs.editing import edited
-from ..tables.amounts import amount_of
-from ..tables.observed import NOT_SET
 from .calibrating import data_ratio
-from .cluster_description import CALIBRATOR, TRACE_KEY, guesses_popularity, renewed, with_facts_of
-from .observed_design import CACHE_SIZE_KEYS, DESIGN_TABLES, LOAD_SHAPE_KEYS, SHORT_CONTEXT, value_of, with_context
+from .cluster_description import renewed, with_facts_of
+from .observed_design import value_of
 
 MAX_DRIFT = 0.05
 """Share by which a correction may move without a new observation."""
@@ -28,16 +30,10 @@ NEGLIGIBLE_DRIFT = 0.005
 """Share below which the move of a correction is not attributed to a key."""
 
 FILE_KEYS = (["cluster", "from"], ["cluster", "machines"], ["workload", "trace"], ["workload", "data_history"])
-"""Keys that name files. Their paths differ between two checkouts of one plan, and cannot be written into a context."""
-
-KEYS_WITHOUT_CONTEXT = (*LOAD_SHAPE_KEYS, "workload.rate", CONTENTION_KEY)
-"""Keys whose change never makes the observed design another one."""
+"""Keys that name files. Their paths differ between two checkouts of one plan, and cannot be written into [observed]."""
 
 HISTORY_KEYS = ("workload.history", "workload.data_history")
 """Keys that are a file, or a table with a file and the options for reading it."""
-
-OPTIONAL_TABLES = ("cache", "clients", "quorum")
-"""Tables that are invalid when empty, so that a context removes them whole."""
 
 
 def amended(calibration: Calibration, values: Mapping[str, Any], tables: Mapping[str, Any]) -> Calibration:
@@ -52,12 +48,15 @@ def amended(calibration: Calibration, values: Mapping[str, Any], tables: Mapping
 
 def with_data_of(old: Calibration, new: Calibration) -> Calibration:
     """Calibrate a reading again with the data of an older one, because other corrections depend on its size."""
-    if not (old_size := old.value("disk")):
+    old_size = old.value("disk")
+    if not old_size:
         return new
     size = old_size * data_ratio(old, new.design_tables)
     with suppress(InputError):  # such as a size that the plan now states
         trial = amended(new, {"disk": old.observation["disk"]}, new.plan_tables)
-        if (disk := trial.of("disk")) and not math.isclose(disk.amount, size):
+        disk = trial.of("disk")
+        # The size of the data is proportional to the measured disk use, so one scaling of that reaches the old size.
+        if disk is not None and not math.isclose(disk.amount, size):
             return amended(new, {"disk": disk.observed * size / disk.amount}, new.plan_tables)
         return trial
     return new
@@ -69,120 +68,51 @@ def drifts(old: Calibration, new: Calibration) -> dict[str, float]:
         old = with_facts_of(new.design_tables, old)
     old = old.without(())
     new = new.without(())
-    pairs = ((correction, new.of(correction.resource)) for correction in old.corrections)
-    shares = {before.resource: _drift(before, after, new) for before, after in pairs if after is not None}
+    shares = {}
+    for old_correction in old.corrections:
+        new_correction = new.of(old_correction.resource)
+        if new_correction is not None:
+            shares[old_correction.resource] = _drift(old_correction, new_correction, new)
     if "disk" in shares:  # the same bytes may now stand for other objects
         shares["disk"] = max(shares["disk"], abs(data_ratio(old, new.design_tables) - 1))
-    old_hits, new_hits = old._hits, new._hits
-    if old_hits is not None and new_hits is not None:  # the misses are the load
-        shares["hits"] = abs((1 - old_hits.at(new_hits.use)) / (1 - new_hits.hit_ratio) - 1)
+    if old._hits is not None and new._hits is not None:
+        # The misses are the load, so a hit ratio that moves from 98% to 99% halves it.
+        old_misses = 1 - old._hits.at(new._hits.use)
+        new_misses = 1 - new._hits.hit_ratio
+        shares["hits"] = abs(old_misses / new_misses - 1)
     return shares
 
 
 def _drift(old: Correction, new: Correction, calibration: Calibration) -> float:
-    """Return by which share the old correction misses the measurement on the new observed design."""
-    if old.kind == "surplus":  # a small surplus can double without any effect
-        predicted_use = (new.modelled or 0.0) + old.amount * calibration.design.operations
-        return abs(predicted_use / new.observed - 1) if new.observed else 0.0
+    """Return by which share the old correction misses the measurement on the new observed design.
+
+    A correction is a factor on the modelled use, or a surplus that is added for each operation. A small surplus can
+    double without any effect, so with a surplus the predicted uses are compared, and not the amounts.
+    """
+    modelled_use = new.modelled or 0.0
+    if old.kind == "surplus":
+        return _relative_error(modelled_use + old.amount * calibration.design.operations, new.observed)
     if new.kind == "surplus":
-        return abs(old.amount * (new.modelled or 0.0) / new.observed - 1) if new.observed else 0.0
+        return _relative_error(modelled_use * old.amount, new.observed)
     if old.kind != new.kind:
         return math.inf
-    return abs(new.amount / old.amount - 1) if old.amount else 0.0
+    return _relative_error(new.amount, old.amount)
 
 
-def missing_context(calibration: Calibration, values: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the keys that [observed] needs to keep its corrections after some values are written into the file.
-
-    Parameters
-    ----------
-    calibration : Calibration
-        That of a cluster, or of a store with rules of its own.
-    values : mapping
-        The new values by the full names of their keys. None removes a key.
-
-    Returns
-    -------
-    dict
-        The values of the observed design, by their keys within [observed].
-    """
-    if not calibration.design_tables:
-        return {}
-    measurements = {correction.resource: correction.observed for correction in calibration.without(()).corrections}
-    old_tables = calibration.design_tables
-    changes: dict[str, dict[str, Any]] = {}
-    for name, value in _by_named_keys(values, calibration).items():
-        key = canonical_key(name)
-        if key.startswith(TRACE_KEY) and guesses_popularity(calibration):
-            continue
-        is_named = any(f"{key}.".startswith(f"{context_key}.") for context_key in calibration.context_keys)
-        if key.partition(".")[0] in DESIGN_TABLES and key not in KEYS_WITHOUT_CONTEXT and not is_named:
-            changes.setdefault(_group_of(key, old_tables), {})[key] = value
-
-    def moves_correction(change: Mapping[str, Any]) -> bool:
-        try:
-            new_calibration = CALIBRATOR._replace(earlier_caches=calibration._earlier_caches).measured(
-                with_context(old_tables, change), calibration.design.rate, measurements
-            )
-        except InputError:
-            return True
-        capped_keys = {cap.resource for cap in calibration.caps + new_calibration.caps}
-        cap_drifts = [abs(new_calibration.factor(key) / calibration.factor(key) - 1) for key in capped_keys]
-        return max([*drifts(calibration, new_calibration).values(), *cap_drifts], default=0.0) > NEGLIGIBLE_DRIFT
-
-    short_names = {key: name for name, key in SHORT_CONTEXT.items()}
-    return {
-        short_names.get(key, key): _old_value(calibration, key)
-        for key, change in changes.items()
-        if key in short_names or moves_correction(change)
-    }
-
-
-def _by_named_keys(values: Mapping[str, Any], calibration: Calibration) -> dict[str, Any]:
-    """Return a change with each whole table as its single keys, if the context already names some of them."""
-    changes = dict[str, Any]()
-    for key, value in values.items():
-        has_named_key = any(named_key.startswith(f"{key}.") for named_key in calibration.context_keys)
-        old_table = value_of(calibration.design_tables, key) or {}
-        if has_named_key and isinstance(old_table, Mapping) and isinstance(value, Mapping | None):
-            table = dict.fromkeys(old_table) | dict(value or {})
-            changes |= _by_named_keys({f"{key}.{name}": item for name, item in table.items()}, calibration)
-        else:
-            changes[key] = value
-    names_cache_size = "cache" in values and not set(calibration.context_keys).isdisjoint(CACHE_SIZE_KEYS)
-    return {key: value for key, value in changes.items() if not (names_cache_size and key in CACHE_SIZE_KEYS)}
-
-
-def _group_of(key: str, old_tables: Mapping[str, Any]) -> str:
-    """Return the key with which a context undoes a change: the key itself, or a table that the change adds."""
-    table, *names = key.split(".")
-    if table in OPTIONAL_TABLES and table not in old_tables:
-        return table
-    if table == "tables" and names and value_of(old_tables, f"tables.{names[0]}") is None:
-        return f"tables.{names[0]}"
-    return key
-
-
-def _old_value(calibration: Calibration, key: str) -> Any:
-    """Return the value of a key in the observed design, as one would type it."""
-    value = value_of(calibration.design_tables, key)
-    if value is None and key.partition(".")[0] in ("consistency", "placement"):
-        value = value_of(fill_in(dict(calibration.design_tables))[0], key)
-    if value is None:
-        return calibration.design.nodes if key == "cluster.nodes" else NOT_SET
-    amount = amount_of(tuple(key.split(".")))
-    is_size = amount is not None and amount.kind == "bytes" and isinstance(value, int | float)
-    return format_bytes(value) if is_size else value
+def _relative_error(value: float, reference: float) -> float:
+    return abs(value / reference - 1) if reference else 0.0
 
 
 def changed_design_values(old: Calibration, new: Calibration) -> dict[str, Any]:
     """Return the keys in which two observed designs differ, with their new values. None stands for a removed key."""
     old_values = _design_values(old)
     new_values = _design_values(new)
-    changed_keys = (key for key in old_values | new_values if old_values.get(key) != new_values.get(key))
-    return {
-        key: new_values.get(key) for key in changed_keys if key not in old_values or key.split(".")[:2] not in FILE_KEYS
-    }
+    changes = {}
+    for key in old_values | new_values:
+        is_moved_file = key in old_values and key.split(".")[:2] in FILE_KEYS
+        if old_values.get(key) != new_values.get(key) and not is_moved_file:
+            changes[key] = new_values.get(key)
+    return changes
 
 
 def _design_values(calibration: Calibration) -> dict[str, Any]:
@@ -196,35 +126,3 @@ def history_options(calibration: Calibration) -> dict[str, Any]:
     """Return the keys that say how the histories of an observed design are read."""
     values = flattened(calibration.design_tables)
     return {key: value for key, value in values if key.rpartition(".")[0] in HISTORY_KEYS and not key.endswith(".file")}
-
-
-def size_context(
-    component: CalibratedComponent, old: Mapping[str, KeyValue], new: Mapping[str, KeyValue]
-) -> dict[str, Any]:
-    """Return the keys that an observation needs to stay valid, if a plan's size differs between two sets of inputs."""
-    size_names = (*SHORT_CONTEXT, *PER_PLACE_KEYS)
-    keys = [key for key in differences(old, new) if key.rpartition(".")[2] in size_names]
-    change = {key: new[key].value if key in new else None for key in keys}
-    return context_of_change([component], change).get(component.observed_table, {})
-
-
-def context_of_change(
-    components: Sequence[CalibratedComponent], change: Mapping[str, Any]
-) -> dict[str, dict[str, Any]]:
-    """Return the keys that must be written into the file together with a change, by the table of each observation."""
-    contexts = {}
-    for component in components:
-        if not component.calibration.design_tables:  # a pool of identical nodes, whose context has no further keys
-            continue
-        values = change
-        if component.table:
-            from .system_defaults import overrides_of  # imported on use: most plans describe one cluster
-
-            prefix = f"{component.table}."
-            component_values = {
-                key.removeprefix(prefix): value for key, value in change.items() if key.startswith(prefix)
-            }
-            values = overrides_of(component_values)
-        if context := missing_context(component.calibration, values):
-            contexts[component.observed_table] = context
-    return contexts

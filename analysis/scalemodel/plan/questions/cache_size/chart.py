@@ -11,7 +11,7 @@ from ....units import GB, MB, GiB, KiB, MiB, kB
 from ...cluster_model.moves.changes import is_in_decimal_units
 from ...evaluation.figures import unit_of
 from .analysis import CacheAnalysis
-from .search import CacheOption
+from .sized_cache import CacheOption
 
 TOP_MARGIN = 1.25
 """The end of the cost axis, as a multiple of the highest cost that must be visible."""
