@@ -271,7 +271,7 @@ def test_a_full_disk_takes_more_nodes():
 def test_a_target_that_cannot_be_checked_fails_evaluate_and_explore():
     plan = even(cluster={"nodes": 12, "capacity": 15_000, "price": 1}, targets={"disk": "70 %"})
     assert not plan.evaluate().holds
-    assert explore(plan.space, plan.workload, plan.targets).kept.empty
+    assert explore(plan.space, plan.workload, plan.targets).table.query("broken == ''").empty
 
 
 def test_notes_name_the_defaults_and_medians_that_are_used():

@@ -154,7 +154,7 @@ def test_a_budget_that_the_traffic_often_exceeds_is_not_met_robustly():
         BUDGET | {"explore.replicas": [3], "targets.cost": 50_000}, **{"workload.rate": (10_000, 20_000, 40_000)}
     )
     result = optimize_robust(plan, worlds=WORLDS)
-    assert result.cost < 50_000
+    assert result.best.cost < 50_000
     assert not result.found
     assert "within 50,000" in result.title
 

@@ -447,7 +447,9 @@ def test_a_system_that_costs_too_much():
         cheap.explore().title, snapshot("{} nodes (now {}) are enough to meet all targets except the cost"), 3, 6
     )
     assert starts_with(
-        cheap.optimize().title, snapshot("Cheapest design that meets all targets except the cost: {} nodes"), 3
+        cheap.optimize().to_dict()["verdict"],
+        snapshot("Cheapest design that meets all targets except the cost: {} nodes"),
+        3,
     )
 
 
