@@ -128,9 +128,11 @@ class FieldTable:
             positions = offsets[:-1] + (int(name) - 1)
             column = rows.values.take(pa.array(positions, mask=positions >= offsets[1:]))
             if name not in self._key_fields:
-                if pc.any(pc.match_substring(column, "=")).as_py():
+                characters = bytes(column.buffers()[2] or b"")  # one search of these is faster than one per field
+                if b"=" in characters:
                     column = pc.replace_substring_regex(column, _FIELD_NAME, "")
-                column = pc.ascii_trim(column, _BRACKETS)
+                if any(bracket in characters for bracket in _BRACKETS.encode()):
+                    column = pc.ascii_trim(column, _BRACKETS)
             block[name] = column
         return block
 
