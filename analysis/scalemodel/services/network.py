@@ -237,9 +237,10 @@ class _Unfolding:
         if clusters == 1 and (queue.name, region) in self._reached:  # idle consumers leave their partitions to others
             regions = [start for start in regions if (queue.name, start) in self._reached]
         end = self._end(queue.consumer.to, region)
+        owners = regions if clusters == 1 else sorted(regions_of(self._system, queue))  # a failed cluster keeps its own
         own_partitions = (
-            _share_of(partitions, len(regions) if clusters == 1 else clusters, index)
-            for index, start in enumerate(regions)
+            _share_of(partitions, len(owners), owners.index(start))
+            for start in regions
             if self._end(queue.consumer.to, start) == end
         )
         return max(sum(own_partitions), 1)
