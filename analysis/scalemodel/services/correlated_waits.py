@@ -19,7 +19,7 @@ from ..latency import Constant, Gamma
 from .burstiness import service_scv
 from .components import Call, Part, Steps, System
 from .fork_join import split_wait
-from .grid import NO_DELAY, ServiceTime, Transform, discretize, residuals
+from .grid import NO_DELAY, ServiceTime, Transform, discretize, power, residuals
 from .outcomes import Outcome, all_of
 from .queueing import WorkerQueue
 from .traffic import Arrivals, miss_ratio
@@ -105,7 +105,7 @@ def correct_for_repeated_visits(model: NetworkView, steps: Steps, outcomes: list
             # The share of the requests that make the rarer call.
             share = steps[rarer_step][0].share if len(steps[rarer_step]) == 1 else 1.0
             factor = _correlation_factor(model, part, 2, _gap_between(model, steps, step_seconds, i, j, name))
-            factor = factor ** (reach_by_step[i][name] * reach_by_step[j][name] / share)
+            factor = power(factor, reach_by_step[i][name] * reach_by_step[j][name] / share)
             served = outcomes[rarer_step].served
             failed = outcomes[rarer_step].failed
             served = (served - (1 - share)) * factor + (1 - share)
