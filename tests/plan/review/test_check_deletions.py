@@ -100,8 +100,8 @@ def removed_targets(plan):
     ids=lambda value: "" if "\n" in value else value,
 )
 def test_a_deleted_key_still_judges_the_plan(review, key, old, new):
-    assert review(old, old)["passed"]
-    assert review(new, new)["passed"]
+    for alone in review(old, old), review(new, new):
+        assert (alone["holds"], alone["problems"]) == (True, [])
     plan = review(old, new)
     assert not plan["holds"]
     assert any(f"deletes {key}," in problem for problem in plan["problems"])

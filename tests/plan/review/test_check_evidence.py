@@ -132,6 +132,10 @@ def test_stating_a_guess_beside_a_reading_is_judged_as_written(review):
     assert review(WALLET, stated)["passed"]
 
 
+def test_stating_the_memory_of_the_machine_beside_a_reading_passes(review):
+    assert review(WALLET, WALLET.replace("zones = 3,", 'zones = 3, memory = "61 GiB",'))["passed"]
+
+
 def test_a_change_passes_with_the_cpu_times_that_its_review_asks_for(review):
     moved = WALLET.replace('zones = 3, machine = "i4i', 'zones = 3, machine = "im4gn').replace("27%", "45%")
     base = WALLET.replace("27%", "45%")

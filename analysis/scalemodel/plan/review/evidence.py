@@ -58,7 +58,8 @@ def _states_a_guess(name: str, old: Version) -> bool:
 def edits_only_evidence(inputs: Sequence[ChangedValue], old: Version, new: Version) -> bool:
     """Return whether a change only enters evidence or states guesses, so that it is judged as written.
 
-    Another `read_fraction` does not count, because a reading belongs to the mix at which it was taken.
+    Another `read_fraction` does not count, because a reading belongs to the mix at which it was taken. Nor
+    does a first `memory`, which can be less than the observed nodes had.
     """
 
     def is_entered(name: str) -> bool:
@@ -66,7 +67,10 @@ def edits_only_evidence(inputs: Sequence[ChangedValue], old: Version, new: Versi
         is_deleted = name in old.inputs and name not in new.inputs
         return bool(key) and not key.endswith("read_fraction") and not is_deleted
 
-    return all(is_entered(changed.name) or _states_a_guess(changed.name, old) for changed in inputs)
+    def is_stated(name: str) -> bool:
+        return _states_a_guess(name, old) and not name.endswith(".memory")
+
+    return all(is_entered(changed.name) or is_stated(changed.name) for changed in inputs)
 
 
 def _changes_design(inputs: Sequence[ChangedValue], old: Version, new: Version) -> bool:
