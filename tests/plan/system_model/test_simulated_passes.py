@@ -8,7 +8,7 @@ from click.testing import CliRunner
 from scalemodel.cli import main
 from scalemodel.plan import Plan
 from scalemodel.plan.evaluation.system_evaluation import SystemEvaluation
-from scalemodel.plan.system_model.confirmation import confirm
+from scalemodel.plan.system_model import confirmation
 from scalemodel.services import simulate, trial
 from scalemodel.services.components import Corrections
 from scalemodel.services.state import SystemState
@@ -119,7 +119,7 @@ def test_a_region_without_users_needs_no_simulation():
         requests={"page": {"users": 1, "think_time": "10 ms", "service": "web", "p99": "1 s"}},
         services={"web": {"nodes": 2, "workers": 8, "latency": "5 ms"}},
     )
-    assert confirm(plan._model).unconfirmed == ()
+    assert confirmation.confirm(plan._model).unconfirmed == ()
 
 
 def test_the_table_has_the_lag_of_a_simulation_that_refutes_the_model():
@@ -132,6 +132,38 @@ def test_the_table_has_the_lag_of_a_simulation_that_refutes_the_model():
     corrected = replace(system, _corrections=Corrections(ratios=((("lag_p99", "jobs", situation), 2.0),)))
     modelled, simulated = (SystemEvaluation(own).components["lag_p99"].max() for own in (system, corrected))
     assert simulated == pytest.approx(2 * modelled)
+
+
+def modest(p99="1 s", **tables):
+    requests = {"page": {"rate": 100, "service": "web", "p99": p99}}
+    return Plan.of(requests=requests, services={"web": {"nodes": 6, "workers": 8, "latency": "5 ms"}}, **tables)
+
+
+def simulate_as(monkeypatch, low, estimate):
+    """Let each trial find a given p99, and return the list that collects their failures."""
+    failures = []
+
+    def trial_of(state, subjects):
+        failures.append(state.network.lost)
+        return trial.Trial({name: {"p99": trial.Percentile(low, estimate)} for name in subjects})
+
+    monkeypatch.setattr(confirmation, "trial_of", trial_of)
+    return failures
+
+
+@pytest.mark.parametrize(
+    ("target", "low", "holds"), [(1.02, 1.08, True), (1.02, 1.12, False), (1.3, 1.25, True), (1.3, 1.35, False)]
+)
+def test_the_lower_end_must_exceed_the_target_and_the_model_by_a_tenth(monkeypatch, target, low, holds):
+    modelled = modelled_p99(modest())
+    simulate_as(monkeypatch, low * modelled, 1.5 * modelled)
+    assert modest(f"{target * modelled} s").evaluate().holds == holds
+
+
+def test_a_failed_region_does_not_confirm_a_failed_zone(monkeypatch):
+    failures = simulate_as(monkeypatch, 0.01, 0.02)
+    confirmation.confirm(modest(regions=["us-east-1", "eu-west-1"], targets={"tolerate": "region"})._model)
+    assert set(failures) == {("region",), ("zone",)}
 
 
 def test_a_failure_is_not_simulated(no_simulation):
