@@ -12,7 +12,7 @@ ROOM_FOR_LABELS = 2.1
 """The length of the axis as a multiple of the longest bar, whose label stands to its right."""
 
 
-class Bar(NamedTuple):
+class DesignBar(NamedTuple):
     """A design in a bar chart."""
 
     name: str
@@ -22,7 +22,7 @@ class Bar(NamedTuple):
     remark: str = ""
 
 
-def plot_bars(bars: Sequence[Bar], title: str, cost_label: str, ax: "Axes | None") -> "Axes":
+def plot_bars(bars: Sequence[DesignBar], title: str, cost_label: str, ax: "Axes | None") -> "Axes":
     """Draw the cost of each design, or its nodes if no cost is known. One that misses a target has another colour."""
     has_costs = any(not math.isnan(bar.cost) for bar in bars)
     lengths = [bar.cost if has_costs else bar.nodes for bar in bars]

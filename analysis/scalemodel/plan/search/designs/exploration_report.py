@@ -12,7 +12,7 @@ from ...cluster_model.design.search_space import Space
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.figures import cost_scope_note, cost_with_scope, heading
 from ...values.text import counted
-from .charts import Bar, plot_bars
+from .charts import DesignBar, plot_bars
 from .cluster_figures import (
     NOW_LABEL,
     TOLERANCE_LABELS,
@@ -141,10 +141,10 @@ def _choice_text(name: str, value: Any) -> str:
     return CHOICE_TEXTS.get(name, "{}").format(choice_label(name, value))
 
 
-def _bar(name: str, row: Row) -> Bar:
+def _bar(name: str, row: Row) -> DesignBar:
     outcome = "misses targets" if row["broken"] else f"tolerates {TOLERANCE_LABELS[row['survives']]}"
     remark = f"p99 {MEASURES['read_p99'].text(row['read_p99'])}, {outcome}"
-    return Bar(name, row["nodes"], row["cost"], meets_targets=not row["broken"], remark=remark)
+    return DesignBar(name, row["nodes"], row["cost"], meets_targets=not row["broken"], remark=remark)
 
 
 def _comma_list(*parts: str) -> str:

@@ -11,7 +11,7 @@ from ...evaluation.system_evaluation import SystemEvaluation
 from ...system_model.model import SystemModel
 from ...system_model.sizes import changed_sizes, size_text, sizes_of
 from ...values.text import joined, money, per_year
-from .charts import Bar, plot_bars
+from .charts import DesignBar, plot_bars
 from .cluster_figures import AT_PEAK_NOTE, Row, json_row
 from .design_report import DesignReport, change_advice
 from .search_result import SearchSummary
@@ -113,7 +113,7 @@ def exploration_report(search: SystemSearch, summary: SearchSummary, designs: Se
     infeasible = []
     for design in designs:
         if design.system is not None:
-            bars.append(Bar(design.name, nodes_of(design.system), math.nan, design.meets_targets))
+            bars.append(DesignBar(design.name, nodes_of(design.system), math.nan, design.meets_targets))
         elif design.combination is not None:
             infeasible.append(f"{design.name}: {design.combination.problem or NO_SIZE_TEXT}")
     return DesignReport(
