@@ -22,6 +22,12 @@ AT_THE_LEADER = {"regions": {"us-east-1": "100%", "eu-west-1": "0%", "ap-northea
 NODE, ZONE, REGION = ({"tolerate": part} for part in ("node", "zone", "region"))
 
 
+def advice(answer):
+    """Return the size and the keys of the advice, as the JSON has them."""
+    fields = answer.to_dict()["advice"]
+    return {name: fields[name] for name in ("nodes", "replicas", "change")}
+
+
 # --- who must respond, and where they are
 
 
@@ -104,7 +110,7 @@ def test_a_single_primary_of_a_cluster_cannot_be_replaced():
     """Of 1 primary none is left to vote, of 2 one, which is no majority; of 3 there are two: 3 x 2 replicas = 6."""
     answer = ask("redis", 10_000, 0.9, 2, 2, cluster={"capacity": 80_000}, targets=NODE)
     assert not answer.holds
-    assert advised_change(answer).to_dict() == {"nodes": 6, "replicas": 2, "change": {"cluster.nodes": 6}}
+    assert advice(answer) == {"nodes": 6, "replicas": 2, "change": {"cluster.nodes": 6}}
 
 
 @pytest.mark.parametrize(("system", "holds"), [("redis-sentinel", False), ("postgresql", True), ("aurora", True)])
@@ -117,7 +123,7 @@ def test_a_third_member_of_etcd_makes_one_dispensable():
     """A majority of 2 is 2, and so is that of 3."""
     answer = ask("etcd", 100, 0.5, 2, targets=NODE)
     assert not answer.holds
-    assert advised_change(answer).to_dict() == {"nodes": 3, "replicas": 3, "change": {"cluster.nodes": 3}}
+    assert advice(answer) == {"nodes": 3, "replicas": 3, "change": {"cluster.nodes": 3}}
 
 
 @pytest.mark.parametrize(("nodes", "down", "holds"), [(3, 2, False), (4, 2, False), (5, 2, True), (6, 3, False)])
@@ -132,7 +138,7 @@ def test_a_third_replica_needs_no_more_nodes():
     """A majority of 2 replicas is 2, and so is that of 3, which fit on the 3 nodes that are there."""
     answer = ask("cassandra", 1000, 0.5, 3, placement={"replicas": 2}, targets=NODE)
     assert not answer.holds
-    assert advised_change(answer).to_dict() == {"nodes": 3, "replicas": 3, "change": {"placement.replicas": 3}}
+    assert advice(answer) == {"nodes": 3, "replicas": 3, "change": {"placement.replicas": 3}}
 
 
 # --- what more nodes are good for
@@ -142,7 +148,7 @@ def test_every_member_of_etcd_does_every_write():
     """2,700 writes per second on each member, which does 2,000: however many there are."""
     answer = ask("etcd", 3000, 0.1, 3, 3, cluster={"capacity": 2000})
     assert busiest(answer) >= 1.35
-    assert advised_change(answer).to_dict() == {"nodes": None, "replicas": None, "change": {}}
+    assert advice(answer) == {"nodes": None, "replicas": None, "change": {}}
 
 
 @pytest.mark.parametrize("system", ["aurora", "postgresql", "mysql", "redis-sentinel"])
@@ -150,7 +156,7 @@ def test_a_single_primary_does_every_write(system):
     """12,000 writes per second on a server that does 10,000."""
     answer = ask(system, 15_000, 0.2, 2, 2)
     assert busiest(answer) >= 1.2
-    assert advised_change(answer).to_dict() == {"nodes": None, "replicas": None, "change": {}}
+    assert advice(answer) == {"nodes": None, "replicas": None, "change": {}}
 
 
 @pytest.mark.slow(after=3)
@@ -199,7 +205,7 @@ def test_five_nodes_in_uneven_zones_are_enough():
     answer = ask("cassandra", 9000, 1.0, 5, 3, targets={"utilisation": "80 %", **NODE})
     assert busiest(answer, "a node lost") == pytest.approx(0.75, rel=0.01)
     assert answer.holds
-    assert advised_change(answer).to_dict() == {"nodes": 5, "replicas": 3, "change": {}}
+    assert advice(answer) == {"nodes": 5, "replicas": 3, "change": {}}
 
 
 # --- what limits a node or a partition

@@ -66,7 +66,7 @@ class ColdCache(Result):
         return WarmUpAnalysis(self.plan, self._question, self.design, self.lost, self._cache_pays)
 
     def _refill(self, load: str) -> WarmUp:
-        """Return the warm-up of the cache in one region. `load` is a name in `loads`."""
+        """Return the warm-up of the cache in one region. `load` is a name in the column ``load`` of `to_frame`."""
         return refill(*self._analysis.warm_and_cold[load], self.lost)
 
     @property

@@ -65,12 +65,13 @@ class ConsistencyChoice(Result):
     @property
     def _numbers(self) -> Mapping[str, Any]:
         """The recommended consistency level, its latencies in seconds, and its share of stale reads."""
+        analysis = self._analysis
         return {
-            "consistency": self._analysis.best.name,
-            "consistency_now": self._analysis.current.name,
-            "read_p99": self._analysis.best.p99[0],
-            "write_p99": self._analysis.best.p99[1],
-            "stale_reads": self._analysis.best.stale,
+            "consistency": analysis.best.name,
+            "consistency_now": analysis.current.name,
+            "read_p99": analysis.best.p99[0],
+            "write_p99": analysis.best.p99[1],
+            "stale_reads": analysis.best.stale,
         }
 
     def to_frame(self) -> "pd.DataFrame":

@@ -56,15 +56,16 @@ class DataLoss(Result):
     @property
     def _numbers(self) -> Mapping[str, Any]:
         """The expected losses per year, as planned and with the best countermeasure."""
-        best = self._analysis.helpful_measures[0] if self._analysis.helpful_measures else None
+        analysis = self._analysis
+        best = analysis.helpful_measures[0] if analysis.helpful_measures else None
         return {
-            "losses_per_year": self._analysis.planned_loss.total,
-            "main_cause": self._analysis.planned_loss.largest,
+            "losses_per_year": analysis.planned_loss.total,
+            "main_cause": analysis.planned_loss.largest,
             "best_measure": best,
-            "losses_per_year_with_it": self._analysis.planned_loss.total
+            "losses_per_year_with_it": analysis.planned_loss.total
             if best is None
-            else self._analysis.losses_by_measure[best].total,
-            "replica_sets": self._analysis.planned_loss.sets,
+            else analysis.losses_by_measure[best].total,
+            "replica_sets": analysis.planned_loss.sets,
         }
 
     def to_frame(self) -> "pd.DataFrame":

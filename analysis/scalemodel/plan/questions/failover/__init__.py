@@ -78,15 +78,16 @@ class Failover(Result):
     @property
     def _numbers(self) -> Mapping[str, Any]:
         """The failover time, the time without a leader per year, and the best timers, all in seconds."""
-        best = self._analysis.advised_election or self._analysis.election
+        analysis = self._analysis
+        best = analysis.advised_election or analysis.election
         return {
             "takeover": self.takeover,
-            "retry_seconds": self._analysis.retry_seconds,
-            "downtime_per_year": self._analysis.leaderless_seconds,
-            "share_of_target": self._analysis.share_of_error_budget,
+            "retry_seconds": analysis.retry_seconds,
+            "downtime_per_year": analysis.leaderless_seconds,
+            "share_of_target": analysis.share_of_error_budget,
             "best_heartbeat": None if best is None else best.heartbeat,
             "best_timeout": None if best is None else timeout_of(best),
-            "unavailability": self._analysis.model.yearly_unavailability,
+            "unavailability": analysis.model.yearly_unavailability,
         }
 
     def to_frame(self) -> "pd.DataFrame":

@@ -78,18 +78,17 @@ class Headroom(Result):
     @property
     def _numbers(self) -> Mapping[str, Any]:
         """Loads in requests per second, and the durations of the spike's effects in seconds."""
-        tightest = min(self._analysis.limits, key=lambda limit: limit.room, default=None)
+        analysis = self._analysis
+        tightest = min(analysis.limits, key=lambda limit: limit.room, default=None)
         return {
             "headroom": None if tightest is None else tightest.room - 1,
             "situation": None if tightest is None else tightest.situation.name,
             "first_missed": None if tightest is None else tightest.target,
-            "alert_rate": None if self._analysis.lowest_limit is None else self._analysis.lowest_limit.rate,
-            "alert_data": alert.multiple if (alert := data_alert(self._analysis.decision.outlook)) else None,
+            "alert_rate": None if analysis.lowest_limit is None else analysis.lowest_limit.rate,
+            "alert_data": alert.multiple if (alert := data_alert(analysis.decision.outlook)) else None,
             "capacity": self.capacity,
-            "spike_overloaded": 0.0 if self._analysis.spike_queue is None else self._analysis.spike_queue.overloaded,
-            "spike_longest_wait": 0.0
-            if self._analysis.spike_queue is None
-            else self._analysis.spike_queue.longest_wait,
+            "spike_overloaded": 0.0 if analysis.spike_queue is None else analysis.spike_queue.overloaded,
+            "spike_longest_wait": 0.0 if analysis.spike_queue is None else analysis.spike_queue.longest_wait,
         }
 
     def to_frame(self) -> "pd.DataFrame":

@@ -62,15 +62,16 @@ class HotKeys(Result):
     @property
     def _numbers(self) -> Mapping[str, Any]:
         """Utilisations as shares of a node's capacity, and rates in requests per second."""
+        analysis = self._analysis
         utilisation_with_remedy = (
-            None if self._analysis.best_remedy is None else self.ways[self._analysis.best_remedy].utilisation.median
+            None if analysis.best_remedy is None else self.ways[analysis.best_remedy].utilisation.median
         )
         return {
-            "hottest_key_rate": self._analysis.key_rates[0],
-            "hottest_key_utilisation": self._analysis.key_utilisations[0],
+            "hottest_key_rate": analysis.key_rates[0],
+            "hottest_key_utilisation": analysis.key_utilisations[0],
             "pieces": self.pieces,
             "busiest_utilisation": self.ways[AS_PLANNED].utilisation.median,
-            "remedy": self._analysis.best_remedy,
+            "remedy": analysis.best_remedy,
             "busiest_utilisation_with_it": utilisation_with_remedy,
         }
 
@@ -84,13 +85,14 @@ class HotKeys(Result):
             ``requests_per_s``, ``node_percent`` (of the capacity of each node that holds the key) and ``pieces`` (1 if
             no split is needed). If a provider limits each partition, ``partition_percent`` replaces ``node_percent``.
         """
-        relative_to_hottest = self._analysis.key_utilisations / (self._analysis.key_utilisations[0] or 1.0)
-        shares_of_limit = relative_to_hottest * self._analysis.hottest_key.share_of_limit
+        analysis = self._analysis
+        relative_to_hottest = analysis.key_utilisations / (analysis.key_utilisations[0] or 1.0)
+        shares_of_limit = relative_to_hottest * analysis.hottest_key.share_of_limit
         return pd.DataFrame(
             {
-                "key": self._analysis.key_names,
-                "requests_per_s": self._analysis.key_rates,
-                f"{self._analysis.unit}_percent": 100 * self._analysis.key_utilisations,
+                "key": analysis.key_names,
+                "requests_per_s": analysis.key_rates,
+                f"{analysis.unit}_percent": 100 * analysis.key_utilisations,
                 "pieces": np.maximum(np.ceil(shares_of_limit - 1e-9), 1).astype(int),
             }
         )

@@ -66,14 +66,15 @@ class MovingData(Result):
     @property
     def _numbers(self) -> Mapping[str, Any]:
         """Sizes in bytes, durations in seconds, and disk usage as shares. The default data size is 1 TB."""
+        analysis = self._analysis
         return {
-            "data_bytes": self._analysis.data if self._analysis.has_data_size else None,
+            "data_bytes": analysis.data if analysis.has_data_size else None,
             "bandwidth": self.bandwidth,
-            "failure_seconds": None if self._analysis.loses_data else self._analysis.failure.longest,
-            "growth_seconds": self._analysis.growth.longest,
-            "fullest_disk": self._analysis.disk_now,
-            "fullest_disk_after_a_failure": self._analysis.disk_after,
-            "disks_may_fill": self._analysis.max_mean_disk_use,
+            "failure_seconds": None if analysis.loses_data else analysis.failure.longest,
+            "growth_seconds": analysis.growth.longest,
+            "fullest_disk": analysis.disk_now,
+            "fullest_disk_after_a_failure": analysis.disk_after,
+            "disks_may_fill": analysis.max_mean_disk_use,
         }
 
     def to_frame(self) -> "pd.DataFrame":

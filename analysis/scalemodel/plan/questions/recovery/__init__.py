@@ -61,14 +61,15 @@ class RecoveryByClients(Result):
     @property
     def _numbers(self) -> Mapping[str, Any]:
         """The recovery time in seconds, and the highest utilisation at which the cluster recovers."""
-        best_name = AS_PLANNED if self._analysis.best_setting is None else self._analysis.best_setting.words
-        max_utilisations = self._analysis.comparison.highest_loads
+        analysis = self._analysis
+        best_name = AS_PLANNED if analysis.best_setting is None else analysis.best_setting.words
+        max_utilisations = analysis.comparison.highest_loads
         return {
-            "recovery": self._analysis.recovery_seconds,
-            "utilisation": self._analysis.comparison.load,
+            "recovery": analysis.recovery_seconds,
+            "utilisation": analysis.comparison.load,
             "highest_utilisation": max_utilisations[AS_PLANNED],
-            "change": {} if self._analysis.best_setting is None else self.change,
-            "recovery_with_change": self._analysis.comparison.recoveries[best_name].seconds,
+            "change": {} if analysis.best_setting is None else self.change,
+            "recovery_with_change": analysis.comparison.recoveries[best_name].seconds,
             "highest_utilisation_with_change": max_utilisations[best_name],
         }
 
@@ -83,21 +84,22 @@ class RecoveryByClients(Result):
             minutes after it), ``recovers_up_to_percent`` (a utilisation) and ``drawback``. With `targets.recovery`, the
             column ``target`` is "met" or "missed".
         """
-        assumed_keys = self._analysis.assumed_keys
+        analysis = self._analysis
+        assumed_keys = analysis.assumed_keys
         keys_by_name = {
-            change.words: assumed_keys | {change.key: change.value} for change in self._analysis.policies_by_setting
+            change.words: assumed_keys | {change.key: change.value} for change in analysis.policies_by_setting
         }
-        drawback_by_name = {change.words: change.drawback or "none" for change in self._analysis.policies_by_setting}
+        drawback_by_name = {change.words: change.drawback or "none" for change in analysis.policies_by_setting}
         frame = pd.DataFrame(
             {
                 "clients": name,
                 "setting": keys_text(keys_by_name.get(name, assumed_keys)),
                 "recovery_seconds": outcome.seconds,
                 "failed_requests": outcome.failed,
-                "recovers_up_to_percent": 100 * self._analysis.comparison.highest_loads[name],
+                "recovers_up_to_percent": 100 * analysis.comparison.highest_loads[name],
                 "drawback": drawback_by_name.get(name, ""),
             }
-            for name, outcome in self._analysis.comparison.recoveries.items()
+            for name, outcome in analysis.comparison.recoveries.items()
         )
         return with_target_column(frame, "recovery_seconds", self.plan.targets.recovery)
 
