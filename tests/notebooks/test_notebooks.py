@@ -110,7 +110,7 @@ def shown_text(name, source):
 def test_the_load_test_lesson_derives_the_size_of_its_answer():
     name = "15_what_does_this_load_test_say"
     size = re.search(r"needs (\d+ nodes)", shown_text(name, "answer.decision"))[1]
-    assert f"**{size}**" in shown_text(name, "near_miss")
+    assert f"**{size}**" in shown_text(name, "smallest = ")
 
 
 def test_the_load_test_lesson_starts_from_the_capacities_of_its_answer():
