@@ -307,7 +307,7 @@ def test_a_new_reading_is_calibrated_with_the_data_of_the_old_disk(gate):
     old = WITH_DISK + "iops = 20_000"
     new = old.replace("= 6", "= 12").replace("50%", "25%").replace("iops = 20_000", "iops = 9_000")
     true, _ = gate.true_version(old, new)
-    remeasured = Version.read(gate.plan).replace(**{"observed.disk": "150 GB"})
+    remeasured = Version.read(gate.plan).with_values({"observed.disk": "150 GB"})
     assert true.used_shares == pytest.approx(remeasured.used_shares, rel=0.01)
 
 
