@@ -60,8 +60,8 @@ def gaps_of_class(kind):
     docstring = inspect.getdoc(kind) or ""
     if taught := issubclass(kind, OfOneRelease):  # a plan or one of its results
         own_fields = [field.name for field in fields(kind)] if is_dataclass(kind) else []
-        names = [name for name in own_fields if name[0] != "_" and name != "plan"]  # `Result` describes the plan
-        names = [] if kind.__name__.startswith("_") else names
+        inherited = {name for base in kind.__mro__[1:] for name in described_names(inspect.getdoc(base), "Attributes")}
+        names = [name for name in own_fields if name[0] != "_" and name not in inherited]
     else:
         names = arguments_of(kind) if inspect.isfunction(kind.__init__) or issubclass(kind, tuple) else []
     described = described_names(docstring, "Parameters", "Attributes")

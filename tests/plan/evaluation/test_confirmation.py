@@ -50,7 +50,7 @@ cluster = { nodes = 6, zones = 3, machine = "i4i.2xlarge" }
 consistency = { reads = "ONE", writes = "ALL" }
 observed = { rate = 5_000, nodes = 6, machine = "i4i.2xlarge", cpu = "20%", write_p99 = "40.7 ms", consistency.writes = "ONE" }
 targets = { write_p99 = "100 ms" }
-"""
+"""  # noqa: E501
 
 
 def check(path, *arguments):

@@ -60,7 +60,7 @@ def test_page_1_of_a_growing_plan_says_how_its_history_was_read_and_when_it_exce
     verdict = growing.evaluate()
     first_page = summary(verdict, growing.description)
     assert Note(verdict.files_read[0], "file") in first_page.assumptions
-    assert "November 2026" in first_page._finding
+    assert "November 2026" in first_page.finding
     assert "cost/year" not in " ".join(first_page.steps), "the options have the cost of the same nodes"
     first_order = next(verdict_actions(verdict, verdict))
     assert growing.forecast().to_dict()["steps"][0]["order_by"] in first_order.text
@@ -100,7 +100,7 @@ def test_the_recommendation_is_the_first_order_even_if_a_name_looks_like_a_key(s
     ).evaluate()
     first_page = summary(verdict, "")
     assert first_page.recommendation.startswith(f"Order 1 node for {service} by ")
-    assert first_page._finding
+    assert first_page.finding
 
 
 def test_a_fix_beyond_the_budget_is_the_first_action_without_being_called_enough():
