@@ -279,7 +279,7 @@ def instructions_in(text, edit):
 def without_search():
     """Leave out the search for a fix, which takes most of the time and does not change the status."""
     with (
-        patch.multiple(Verdict, _advice=[], _code_edits=[], finding=""),
+        patch.multiple(Verdict, _advice=[], _code_edits=[], _finding=""),
         patch.multiple(Decision, estimates=[], unconfirmed=[], search=Search(), fix=None),
     ):
         yield
