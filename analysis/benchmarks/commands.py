@@ -14,7 +14,7 @@ from threading import Timer
 from typing import NamedTuple
 
 from inputs import Writer
-from page import MISSED, Table, against_limit
+from page import MISSED, PAGE, Table, against_limit
 
 WALL_SECONDS_PER_CPU_SECOND = 10
 """A command that hangs without using the CPU is stopped after this multiple of its timeout."""
@@ -135,10 +135,10 @@ def parse_options(parser: argparse.ArgumentParser, rows: Sequence[tuple[str, str
     return options
 
 
-def publish(table: Table, name: str, options: argparse.Namespace) -> None:
+def publish(table: Table, name: str, options: argparse.Namespace, page: Path = PAGE) -> None:
     """Write the table of a full run into the page."""
     if table.rows and not options.names:
-        table.publish(name)
+        table.publish(name, page=page)
 
 
 def _names(rows: Sequence[tuple[str, str]]) -> tuple[list[str], list[str]]:

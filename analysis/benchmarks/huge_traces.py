@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 from commands import Usage, generated, measure_python, option_parser, parse_options
-from page import Table, against_limit
+from page import README, Table, against_limit
 from trace_files import BYTES_PER_REQUEST, write_sized, write_sized_parts
 
 REQUESTS = 10**8
@@ -135,7 +135,7 @@ def main() -> None:
     options = parse_options(option_parser(__doc__, rows, timeout=300), rows)
     compile_kernels(options.timeout)
     for _, name in options.rows:
-        parts[name](options.timeout).publish(name)
+        parts[name](options.timeout).publish(name, page=README)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ os.environ.setdefault("NUMBA_NUM_THREADS", "1")
 
 import numba as nb
 import numpy as np
-from page import ROOT, Table, against_limit
+from page import README, Table, against_limit
 
 from scalemodel._base import jit as _jit
 from scalemodel.cache import Trace, irm_trace, miss_ratio_curve, simulate
@@ -172,7 +172,7 @@ def main() -> None:
         limit = limits[resource]
         ratio = against_limit(time / limit, MAX_RATIO)
         table.add(kernel.name, resource, f"{1e9 * time:.3g} ns", f"{1e9 * limit:.3g} ns", ratio)
-    table.publish("limits", page=ROOT / "analysis" / "benchmarks" / "README.md")
+    table.publish("limits", page=README)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ import sys
 from functools import partial
 
 from commands import Usage, generated, measure, option_parser, parse_options
-from page import Table
+from page import README, Table
 from trace_files import write_csv_parts
 
 REQUESTS = 10**7
@@ -94,7 +94,7 @@ def main() -> None:
     rows = [("mrc", name) for name in parts]
     options = parse_options(option_parser(__doc__, rows, timeout=120), rows)
     for _, name in options.rows:
-        parts[name](options.timeout).publish(name)
+        parts[name](options.timeout).publish(name, page=README)
 
 
 if __name__ == "__main__":

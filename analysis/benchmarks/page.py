@@ -1,4 +1,4 @@
-"""Markdown tables that a benchmark prints and then writes into the manual's page on performance."""
+"""Markdown tables that a benchmark prints and then writes into the page on performance, or into the README here."""
 
 import os
 import platform
@@ -8,7 +8,8 @@ import time
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-PAGE = ROOT / "docs" / "accuracy" / "performance.md"
+PAGE = ROOT / "docs" / "models" / "performance.md"
+README = Path(__file__).with_name("README.md")
 
 MISSED = "✗"
 

@@ -1,16 +1,14 @@
-"""The chart and the table of the page on performance, from races.csv."""
+"""The chart of the page on performance and the table of lost races, from races.csv."""
 
 import re
 from collections.abc import Sequence
 from pathlib import Path
 
 from matplotlib.figure import Figure
-from page import PAGE, Table
+from page import PAGE, README, Table
 from results import REFERENCE, Result, against_fastest_peers, format_ratio
 
 from scalemodel.display import format_time
-
-FLOORS_PAGE = Path(__file__).with_name("README.md")
 
 CHART_RACES = {
     "Hashing": [
@@ -38,7 +36,7 @@ WIN_COLOUR = "#0173b2"
 LOSS_COLOUR = "#d55e00"
 
 
-def publish(results: Sequence[Result], page: Path = PAGE, floors_page: Path = FLOORS_PAGE) -> None:
+def publish(results: Sequence[Result], chart_page: Path = PAGE, page: Path = README) -> None:
     """Draw the chart, list every race that we lose, and count the floors that are met."""
     table = Table("lost race", "fastest peer", "our time", "peer's time", "ratio", left=2, quiet=True)
     for result in sorted(against_fastest_peers(results).values(), key=lambda result: result.ratio):
@@ -46,12 +44,12 @@ def publish(results: Sequence[Result], page: Path = PAGE, floors_page: Path = FL
             times = format_time(result.ours_ns / 1e9), format_time(result.peer_ns / 1e9)
             table.add(result.race, result.peer, *times, format_ratio(result.ratio))
     table.publish("races", page=page, summary=summary(results))
-    picture = page.parent / "pictures" / "races.png"
+    picture = chart_page.parent / "pictures" / "races.png"
     picture.parent.mkdir(exist_ok=True)
     chart(results).savefig(picture, dpi=110, metadata={"Software": None})
     count = f"{sum(result.met for result in results)} of {len(results)}"
-    text = re.sub(r"\d+ of \d+(?= rows meet their floors)", count, floors_page.read_text(encoding="utf-8"))
-    floors_page.write_text(text, encoding="utf-8")
+    text = re.sub(r"\d+ of \d+(?= rows meet their floors)", count, page.read_text(encoding="utf-8"))
+    page.write_text(text, encoding="utf-8")
 
 
 def summary(results: Sequence[Result]) -> str:
@@ -61,7 +59,7 @@ def summary(results: Sequence[Result]) -> str:
     timings = sum(result.peer == REFERENCE for result in results)
     return (
         f"Against the fastest peer of each race, scalemodel wins {len(races) - losses} and loses {losses}. "
-        f"[races.csv](../../analysis/benchmarks/races.csv) also has the slower peers, and {timings} timings of work "
+        f"[races.csv](races.csv) also has the slower peers, and {timings} timings of work "
         "without a peer."
     )
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from commands import generated, measure, option_parser, parse_options, publish
-from page import Table
+from page import README, Table
 from readme_commands import RUNS
 
 PLAN_NAMES = ("hotels", "sessions", "accounts", "shop")
@@ -26,7 +26,7 @@ def main() -> None:
             plans = [folder / f"{name}.toml" for name in names]
             usages = [min(measure(command, plan, options.timeout) for _ in range(RUNS)) for plan in plans]
             table.add(f"`{command}`", *usages)
-    publish(table, "realistic", options)
+    publish(table, "realistic", options, README)
 
 
 if __name__ == "__main__":

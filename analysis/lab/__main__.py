@@ -96,7 +96,7 @@ def main(words: list[str]) -> int:
         page.write()
         if paths := [journal.path for journal in done if journal.rows]:
             print(f"\n{read_predicted(paths)}")
-        print(f"\nWritten to data/measured and {page.PAGE.name}. `git diff` shows the changes.")
+        print("\nWritten to data/measured and docs/models. `git diff` shows the changes.")
         if os.getloadavg()[1] > (os.cpu_count() or 1):
             print("The machine was busy, which inflates high percentiles. Repeat the run on an idle machine.")
     return int(wrong > 0)

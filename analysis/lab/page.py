@@ -1,4 +1,4 @@
-"""The generated sections of `docs/accuracy/real_servers.md`.
+"""The generated sections of the pages in `docs/models/`.
 
 `python -m lab.page` rewrites them from the recorded results. `./dev measure` does the same after its experiments.
 """
@@ -17,7 +17,7 @@ from .latency_errors import write_errors
 from .observations import RUN_SECONDS, RUNS, STEPS, quantity_name
 
 ROOT = Path(__file__).parents[2]
-PAGE = ROOT / "docs" / "accuracy" / "real_servers.md"
+PAGES = ROOT / "docs" / "models"
 RESULTS = ROOT / "data" / "measured"
 
 HEADING = "## Stores and a small system\n"
@@ -60,7 +60,7 @@ The published ones are not in this repository.
 moved from 48 threads to 128 of a newer processor, and its CPU fell from over 90% to about 25%. From a reading of 90%, a
 plan predicts 34%.
 
-The corrections of disk I/O, network and connections were not measured."""
+Predictions from an observed disk, network or number of connections were not measured."""
 
 FAR = 0.1
 """The largest relative error that counts as close."""
@@ -80,7 +80,7 @@ def section(results: Path = RESULTS) -> str:
             HEADING,
             "In a clone, `./dev measure` records the predictions, and then starts real servers and measures them.",
             f"{near} of {len(table)} figures are within {FAR:.0%}, and {agree} of {len(rows)} behaviours match.",
-            "These counts leave out [latency under load](#latency-under-load).",
+            "These counts leave out [latency under load](latency.md#latency-under-load).",
             "[Notebook 80](../../notebooks/80_why_believe_it.ipynb) shows the errors; `data/measured/` has the data.",
             "A positive error is an overestimate. Unless a section says otherwise, predictions are in parentheses.",
             "",
@@ -144,7 +144,7 @@ def exporters_section(results: Path = RESULTS) -> str:
 
 
 def generated_sections() -> list[str]:
-    """Return the generated sections of the page. A section starts with its heading."""
+    """Return the generated sections. A section starts with its heading."""
     sections = [section(), observed_section(), exporters_section(), latency_page.section(RESULTS)]
     return sections + java_page.sections(RESULTS) + error_sections.sections(RESULTS) + path_sections.sections(RESULTS)
 
@@ -152,18 +152,23 @@ def generated_sections() -> list[str]:
 def write() -> None:
     """Predict the recorded latencies again, and replace the generated sections."""
     write_errors(RESULTS)
-    _replace_sections(PAGE, generated_sections())
+    for page, text in with_sections(generated_sections()).items():
+        page.write_text(text, encoding="utf-8")
 
 
-def _replace_sections(page: Path, sections: list[str]) -> None:
-    text = page.read_text(encoding="utf-8")
+def with_sections(sections: list[str]) -> dict[Path, str]:
+    """Return the text of each page, with these sections below their headings, whose level the page decides."""
+    texts = {page: page.read_text(encoding="utf-8") for page in sorted(PAGES.glob("*.md"))}
     for new_section in sections:
-        heading = new_section.partition("\n")[0]
-        match = re.search(rf"^{re.escape(heading)}\n.*?(?=^## |\Z)", text, re.DOTALL | re.MULTILINE)
-        if match is None:
-            raise LookupError(f"{page.name} has no heading {heading!r}")
-        text = f"{text[: match.start()]}{new_section}\n\n{text[match.end() :]}"
-    page.write_text(text.rstrip() + "\n", encoding="utf-8")
+        title, _, content = new_section.removeprefix("## ").partition("\n")
+        pattern = re.compile(rf"^##+ {re.escape(title)}\n(.*?)(?=^##|\Z)", re.DOTALL | re.MULTILINE)
+        matches = {page: match for page, text in texts.items() if (match := pattern.search(text))}
+        if len(matches) != 1:
+            raise LookupError(f"one page must have the heading {title!r}, but {len(matches)} do")
+        ((page, match),) = matches.items()
+        before, after = match.string[: match.start(1)], match.string[match.end(1) :]
+        texts[page] = f"{before}{content}\n\n{after}".rstrip() + "\n"
+    return texts
 
 
 if __name__ == "__main__":

@@ -216,7 +216,7 @@ def _store_section(store: Store) -> str:
         quotas = tuple(quota for quota in quotas if quota not in parent.quotas)
         caveats = [caveat for caveat in caveats if caveat not in (parent.caveat, parent.price_caveat)]
     if versions := dict.fromkeys(rule.measured for rule in rules if rule.measured):
-        sentences.append(f"✓ marks what was [measured](../accuracy/real_servers.md) with {' and '.join(versions)}.")
+        sentences.append(f"✓ marks what was [measured](../models/real-servers.md) with {' and '.join(versions)}.")
     rows = [*_rule_rows(rules), *map(_quota_row, quotas)]
     text = "\n".join(filter(None, [*sentences, *caveats])) + "\n"
     return f"{text}\n{_table(('default', 'reason'), rows)}" if rows else text

@@ -88,7 +88,8 @@ def test_the_stored_errors_are_those_of_the_current_model():
 
 
 def test_the_page_has_the_stored_errors():
-    assert latency_page.section(page.RESULTS) in page.PAGE.read_text(encoding="utf-8"), "run `python -m lab.page`"
+    text = (page.PAGES / "latency.md").read_text(encoding="utf-8")
+    assert latency_page.section(page.RESULTS) in text, "run `python -m lab.page`"
 
 
 def test_a_notebook_quotes_the_recorded_runs():

@@ -87,8 +87,9 @@ def test_rules_that_were_measured_name_the_server_that_was():
 
 @pytest.mark.slow
 def test_the_page_on_accuracy_has_what_was_measured():
-    text = page.PAGE.read_text(encoding="utf-8")
-    assert [section for section in page.generated_sections() if section not in text] == [], "run `python -m lab.page`"
+    texts = page.with_sections(page.generated_sections())
+    stale = [path.name for path, text in texts.items() if text != path.read_text(encoding="utf-8")]
+    assert stale == [], "run `python -m lab.page`"
 
 
 @pytest.mark.slow

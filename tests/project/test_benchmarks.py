@@ -98,9 +98,7 @@ for sys.argv[1:] in (["forecast"], ["feed", "check"], ["chek"]):
 @pytest.mark.weekly
 def test_a_slower_second_peer_does_not_hide_a_lost_race(tmp_path):
     page = tmp_path / "page.md"
-    page.write_text("<!-- races -->\n| old |\n<!-- end -->\n", "utf-8")
-    floors_page = tmp_path / "floors.md"
-    floors_page.write_text("0 of 0 rows meet their floors.", "utf-8")
+    page.write_text("<!-- races -->\n| old |\n<!-- end -->\n0 of 0 rows meet their floors.", "utf-8")
     code = f"""
 import pathlib
 from race_page import CHART_RACES, chart, publish
@@ -110,7 +108,7 @@ assert set(names) <= set(result.race for result in read_results())
 lost, won = names[:2]
 results = [Result(lost, "library", 2, 60, 9), Result(lost, "numpy", 2, 1, 0.3), Result(won, "numpy", 1, 3, 4)]
 results += [Result("verdict", REFERENCE, 9, 1, 0.1), Result("crash", "numpy", failed="exit status 1")]
-publish(results, pathlib.Path({str(page)!r}), pathlib.Path({str(floors_page)!r}))
+publish(results, pathlib.Path({str(page)!r}), pathlib.Path({str(page)!r}))
 print(*(line.get_xdata()[1] for line in chart(results).axes[0].lines if line.get_marker() == "o"))
 """
     ended = run(code)
@@ -119,17 +117,17 @@ print(*(line.get_xdata()[1] for line in chart(results).axes[0].lines if line.get
     (row,) = [line for line in text.splitlines() if line.startswith("|")][2:]
     assert row.endswith("| numpy | 2 ns | 1 ns | 0.50 |")
     assert "wins 1 and loses 1." in " ".join(text.split())
-    assert floors_page.read_text("utf-8") == "3 of 5 rows meet their floors."
+    assert text.endswith("\n3 of 5 rows meet their floors.")
     assert (tmp_path / "pictures" / "races.png").exists()
 
 
 def test_the_page_has_the_losses_and_the_misses_of_the_recorded_run():
-    text = " ".join((ROOT / "docs" / "accuracy" / "performance.md").read_text("utf-8").split())
+    text = " ".join((ROOT / "analysis" / "benchmarks" / "README.md").read_text("utf-8").split())
     results = RESULTS.read_results()
     lost = {result.race for result in results if result.ratio < 1 and result.peer != RESULTS.REFERENCE}
-    assert {result.race for result in results if f"| {result.race} |" in text} == lost
-    floors = (ROOT / "analysis" / "benchmarks" / "README.md").read_text("utf-8")
-    assert f"{sum(result.met for result in results)} of {len(results)} rows meet their floors" in floors
+    table = text.partition("<!-- races -->")[2].partition("<!-- end -->")[0]
+    assert {result.race for result in results if f"| {result.race} |" in table} == lost
+    assert f"{sum(result.met for result in results)} of {len(results)} rows meet their floors" in text
 
 
 @pytest.mark.slow

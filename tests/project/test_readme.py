@@ -90,7 +90,7 @@ def test_its_count_of_lost_races_is_the_recorded_one():
 )
 def test_its_errors_are_those_of_the_page_on_accuracy(claim, measurement):
     assert claim in " ".join(TEXT.split())
-    assert measurement in (ROOT / "docs" / "accuracy" / "defaults.md").read_text(encoding="utf-8")
+    assert any(measurement in page.read_text(encoding="utf-8") for page in (ROOT / "docs" / "models").glob("*.md"))
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""The worked numbers of the three core models under Methods are those of the library."""
+"""The worked numbers of the three core models in the manual are those of the library."""
 
 import numpy as np
 import pytest
@@ -9,7 +9,7 @@ from scalemodel.workload import Empirical
 
 
 def page(name):
-    return " ".join((ROOT / "docs" / "methods" / f"{name}.md").read_text(encoding="utf-8").split())
+    return " ".join((ROOT / "docs" / "models" / f"{name}.md").read_text(encoding="utf-8").split())
 
 
 def test_the_shares_of_a_ring():
@@ -29,5 +29,5 @@ def test_the_latency_and_staleness_of_a_quorum():
 
 def test_the_hits_of_three_objects():
     model = cache.che(Empirical([2, 1, 1]), 2)
-    assert f"is {model.characteristic_time:.1f} requests, and the hit ratio is {model.hit_ratio:.1%}" in page("cache")
-    assert f"exact figure is {cache.exact_lru([0.5, 0.25, 0.25], 2):.1%}" in page("cache")
+    assert f"is {model.characteristic_time:.1f} requests, and the hit ratio is {model.hit_ratio:.1%}" in page("caches")
+    assert f"exact figure is {cache.exact_lru([0.5, 0.25, 0.25], 2):.1%}" in page("caches")
