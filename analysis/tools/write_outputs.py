@@ -19,7 +19,7 @@ from tempfile import TemporaryDirectory
 from click.testing import CliRunner
 from generated import DOCS
 from matplotlib import pyplot
-from website.api import with_described_names
+from website.api import with_source_links
 
 from scalemodel.cli import main
 
@@ -83,7 +83,7 @@ def written(page: Path, folder: Path) -> str:
     for sample in SAMPLE_LINK.findall(text):
         shutil.copy(page.parent / sample, folder)
     if page in API_PAGES:
-        text = with_described_names(text, page)
+        text = with_source_links(text, page)
     with chdir(folder):
         return FENCE_OR_PICTURE.sub(reader.read, text)
 

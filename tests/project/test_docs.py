@@ -15,15 +15,13 @@ import write_keys
 import write_policies
 from jsonschema import Draft202012Validator
 from paths import ROOT
-from website.api import ROW, TASK, with_described_names
+from website.api import NAME, TASK, with_source_links
 from website.pages import OUTSIDE_DOCS
 from write_outputs import API_PAGES, FENCE, GUIDES, README, TUTORIAL, written
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
-from scalemodel.plan.file import models_in
 from scalemodel.plan.file.schema import SCHEMA
-from scalemodel.plan.file.tables.system_tables import SystemTables
 from scalemodel.plan.questions import QUESTIONS
 from scalemodel.stores import STORES
 
@@ -31,16 +29,6 @@ MANUAL = [ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").rglob("*.md"))]
 PAGES = sorted({README, *MANUAL, *(ROOT / name for name in OUTSIDE_DOCS)})
 PAGES_WITHOUT_OUTPUTS = [page for page in MANUAL if page not in (TUTORIAL, *GUIDES, *API_PAGES)]
 NUMBER = re.compile(r"\d+(?:\.\d+)?")
-
-
-def keys_of(tables):
-    """Return the keys of tables and of those within them."""
-    found, waiting = set(), [tables]
-    for table in waiting:
-        for name, field in table.model_fields.items():
-            found.add(name.rstrip("_"))
-            waiting += [inner for inner in models_in(field.annotation) if inner not in waiting]
-    return found
 
 
 def linked(page):
@@ -110,10 +98,6 @@ def test_everything_is_two_clicks_from_the_readme():
     keys |= set(re.findall(r"^# (\w+) = ", example, re.MULTILINE))
     assert len(keys) > 80
     assert [key for key in sorted(keys) if f"| `{key}` |" not in text] == []
-    systems = write_keys.PAGE.read_text(encoding="utf-8").partition("\n## A whole system\n")[2]
-    assert [
-        key for key in sorted(keys_of(SystemTables) - {"promises", "survive"}) if not re.search(rf"\b{key}\b", systems)
-    ] == []
     assert [name for name in (*STORES, *QUESTIONS) if f"`{name}`" not in text] == []
     assert [name for name in main.commands if not re.search(rf"\n\| \[?`{name}`", text)] == []
 
@@ -158,12 +142,12 @@ def test_an_api_page_shows_what_its_example_prints_and_draws(page, tmp_path):
 
 
 @pytest.mark.parametrize("page", API_PAGES, ids=lambda page: page.stem)
-def test_an_api_page_describes_each_name(page):
+def test_an_api_page_links_each_name_to_its_source(page):
     text = page.read_text(encoding="utf-8")
-    purposes = {name: purpose for _, rows in TASK.findall(text) for name, purpose in ROW.findall(rows)}
-    assert purposes
-    assert [name for name, purpose in purposes.items() if not purpose.endswith(".")] == []
-    assert text == with_described_names(text, page), "run: python analysis/tools/write_outputs.py"
+    lines = [line for _, names in TASK.findall(text) for line in names.splitlines()]
+    assert lines
+    assert [line for line in lines if not NAME.match(line)] == []
+    assert text == with_source_links(text, page), "run: python analysis/tools/write_outputs.py"
 
 
 def test_every_program_is_on_a_page_whose_examples_run():

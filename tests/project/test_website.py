@@ -11,7 +11,7 @@ from urllib.parse import unquote, urlsplit
 
 import pytest
 from paths import ROOT
-from website.api import FURTHER_READING, TABLE_HEADER, read_tasks
+from website.api import FURTHER_READING, read_tasks
 from website.build import build
 
 import scalemodel
@@ -147,7 +147,7 @@ def test_an_api_page_leads_to_its_guide_or_notebook(page):
 
 def test_a_public_name_without_a_task_is_named(tmp_path):
     with pytest.raises(LookupError, match=r"the public name quorum\.\w+ is in no task"):
-        read_tasks({tmp_path / "quorum.md": f"## Describe quorums\n\n{TABLE_HEADER}| `Node` | |\n"})
+        read_tasks({tmp_path / "quorum.md": "## Describe quorums\n\nNames:\n`Node`\n"})
 
 
 def test_the_compatibility_page_names_the_version():

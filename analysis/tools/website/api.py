@@ -1,8 +1,8 @@
 """Complete the pages in docs/api/ with the docstrings.
 
-A page has an example, and a section for each task that ends with a table of names. In the repository, each name
-links to its source. On the site, it links to the task's page of docstrings.
-Every public function has a row. A class that no task lists, such as a result, joins the task of a name from its file.
+A page has an example, and a section for each task that ends with a list of names. In the repository, each name
+links to its source. On the site, the list becomes a table of summaries that links to the task's page of docstrings.
+Every public function is listed. A class that no task lists, such as a result, joins the task of a name from its file.
 """
 
 import inspect
@@ -23,13 +23,12 @@ from .pages import toctree, write
 
 LIBRARY = Path(scalemodel.__file__).parent
 
-TABLE_HEADER = "| name | purpose |\n|---|---|\n"
-TASK = re.compile(rf"^## (.+)\n(?:(?!## ).*\n)*?{re.escape(TABLE_HEADER)}((?:\|.*\n)+)", re.MULTILINE)
+TASK = re.compile(r"^## (.+)\n(?:(?!## ).*\n)*?Names:\n((?:.+\n)+)", re.MULTILINE)
 FURTHER_READING = re.compile(r"^See the (?:.+\n)+", re.MULTILINE)
 """The paragraph of a page that links to its guide."""
 
-ROW = re.compile(r"^\| \[?`([\w.]+)`\S* \| ?(.*?) ?\|$", re.MULTILINE)
-"""A name and its purpose. That of a class or function is generated, and that of a constant is written in the page."""
+NAME = re.compile(r"^\[?`([\w.]+)`(?:\]\(\S+\))?(?: \((.+)\))?(?=,?$)", re.MULTILINE)
+"""A line of a task's names. A constant has no docstring, so its purpose follows in parentheses."""
 
 
 @dataclass
@@ -71,7 +70,8 @@ def read_tasks(texts: dict[Path, str]) -> dict[Path, list[Task]]:
     """Return the tasks of each page, with every public name of the library in exactly one of them."""
     tasks = {
         page: [
-            Task(title, [_full_name(name, page) for name, _ in ROW.findall(rows)]) for title, rows in TASK.findall(text)
+            Task(title, [_full_name(name, page) for name, _ in NAME.findall(lines)])
+            for title, lines in TASK.findall(text)
         ]
         for page, text in texts.items()
     }
@@ -111,26 +111,38 @@ def _file_of(name: str) -> str:
     return module if module.startswith("scalemodel") else name
 
 
-def with_described_names(text: str, page: Path) -> str:
-    """Return an API page in which each class and function has its summary, and a link to the file that defines it."""
+def with_source_links(text: str, page: Path) -> str:
+    """Return an API page in which each class and function links to the file that defines it."""
 
-    def row(match: re.Match[str]) -> str:
+    def linked(match: re.Match[str]) -> str:
         full_name = _full_name(match[1], page)
         if not _is_code(_original(full_name)):
+            if not match[2]:
+                raise LookupError(f"give the purpose of the constant {full_name} in parentheses")
             return match[0]
         source = Path(inspect.getfile(import_module(_file_of(full_name)))).relative_to(LIBRARY.parent)
-        return f"| [`{match[1]}`](../../analysis/{source.as_posix()}) | {_summary(full_name)} |"
+        return f"[`{match[1]}`](../../analysis/{source.as_posix()})"
 
-    return TASK.sub(lambda task: ROW.sub(row, task[0]), text)
+    return TASK.sub(lambda task: _before_names(task) + "Names:\n" + NAME.sub(linked, task[2]), text)
+
+
+def _before_names(task: re.Match[str]) -> str:
+    return task[0].partition("Names:\n")[0]
 
 
 def _with_docstring_links(text: str, page: Path, tasks: list[Task]) -> str:
     task_by_title = {task.title: task for task in tasks}
 
+    def row(name: str, purpose: str) -> str:
+        full_name = _full_name(name, page)
+        summary = f"{purpose[0].upper()}{purpose[1:]}." if purpose else _summary(full_name)
+        return f"| {_link(full_name)} | {summary} |\n"
+
     def section(match: re.Match[str]) -> str:
         task = task_by_title[match[1]]
+        rows = "".join(row(name, purpose) for name, purpose in NAME.findall(match[2]))
         others = f"\nRelated: {', '.join(map(_link, task.other_names))}.\n" if task.other_names else ""
-        return ROW.sub(lambda row: f"| {_link(_full_name(row[1], page))} | {row[2]} |", match[0]) + others
+        return f"{_before_names(match)}| name | purpose |\n|---|---|\n{rows}{others}"
 
     return TASK.sub(section, text)
 
