@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 import pytest
 from key_tables.rows import EXAMPLE
+from key_tables.system import TABLES_OF_A_CLUSTER
 from write_keys import PAGE
 
 from scalemodel.errors import BAD_INPUT
@@ -162,7 +163,9 @@ def test_every_key_of_a_system_has_a_row():
     """A component's row can be for another kind. The tests of each kind show that the others refuse its key."""
     sections = [SYSTEM_SECTIONS, {"Queues": "queues.NAME."}, *({"Components": f"{kind}.NAME."} for kind in KINDS)]
     tables = SystemTables.model_fields.keys() - {"title", "regions", "round_trips"}
-    assert set(field_paths(SystemTables)) - tables - set().union(*map(row_paths, sections)) == set()
+    without_row = set(field_paths(SystemTables)) - tables - set().union(*map(row_paths, sections))
+    in_a_cluster = {re.sub(r"^\w+\.NAME\.", "", path).rpartition(".") for path in without_row}
+    assert {f"{TABLES_OF_A_CLUSTER[table]}.{key}" for table, _, key in in_a_cluster} <= row_paths(CLUSTER_SECTIONS)
     assert [name for name in tables if not re.search(rf"`(\[{name}\]`|{name}\.)", PAGE.read_text("utf-8"))] == [
         "promises"  # shown as `targets`
     ]

@@ -1,6 +1,6 @@
 """The keys of a whole system's plan."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import MISSING, fields
 
 from scalemodel.failures import FAILOVERS_PER_YEAR, USUAL_NODE, USUAL_ZONE
@@ -45,16 +45,28 @@ DEFAULTS = {
 }
 """The defaults that are not those of a field."""
 
+TABLES_OF_A_CLUSTER = {
+    "round_trips": "cluster.round_trips",
+    "workload.history": "workload.history",
+    "workload.data_history": "workload.data_history",
+    "from": "cluster.from",
+    "pooler": "cluster.pooler",
+    "hits.trace": "workload.trace",
+    "traffic_prices": "cluster.traffic_prices",
+}
+"""The tables whose keys have their rows under a cluster, with their paths there."""
 
-def _meanings(section: str, **tables_of_cluster: str) -> dict[str, str]:
-    """Return the meanings of a section. Inner keys of the named keys are as in those tables of a cluster."""
-    inherited = {
-        key + path.removeprefix(table): comment
-        for key, table in tables_of_cluster.items()
-        for path, comment in COMMENTS.items()
-        if path.startswith(f"{table}.")
-    }
-    return inherited | MEANINGS[section]
+
+def _explained(rows: Iterable[Row], meanings: Mapping[str, str]) -> list[Row]:
+    """Return the rows with their meanings. A table that a cluster has too links to its keys there."""
+    prefixes = tuple(f"{table}." for table in TABLES_OF_A_CLUSTER)
+    own_rows = explained((row for row in rows if not row.key.startswith(prefixes)), meanings)
+    return [_with_link(row) if row.key in TABLES_OF_A_CLUSTER else row for row in own_rows]
+
+
+def _with_link(row: Row) -> Row:
+    path = TABLES_OF_A_CLUSTER[row.key]
+    return row._replace(meaning=f"{row.meaning}. It has the keys of [`{path}`](#{path.partition('.')[0]})")
 
 
 def settings_table() -> str:
@@ -67,14 +79,14 @@ def settings_table() -> str:
         for model in models_in(model_fields[name].annotation)
         for row in rows_of(model, f"{name}.")
     ]
-    meanings = COMMENTS | _meanings("system", round_trips="cluster.round_trips")
+    meanings = COMMENTS | MEANINGS["system"]
     return markdown(
         row._replace(
             key=_current_path(row.key),
             value=UNITS_BY_KEY.get(row.key, row.value),
             default=DEFAULTS.get(row.key, row.default),
         )
-        for row in explained(rows, meanings)
+        for row in _explained(rows, meanings)
     )
 
 
@@ -100,9 +112,8 @@ def scale_table() -> str:
 
 def component_table() -> str:
     """Return the keys of the components without rules of their own, each with the kinds that take it."""
-    inner_tables = {"from": "cluster.from", "pooler": "cluster.pooler", "hits.trace": "workload.trace"}
-    meanings = _meanings("components", **inner_tables)
-    rows = {kind: explained(_component_rows(kind), meanings | MEANINGS.get(kind, {})) for kind in COMPONENTS}
+    meanings = MEANINGS["components"]
+    rows = {kind: _explained(_component_rows(kind), meanings | MEANINGS.get(kind, {})) for kind in COMPONENTS}
     return markdown(_with_own_keys_first(merged(rows)), "of")
 
 
@@ -124,9 +135,8 @@ def _with_own_keys_first(rows: Iterable[Row]) -> list[Row]:
 
 def queue_table() -> str:
     """Return the keys of a queue with `system`, each with the systems that take it."""
-    inner_tables = {"from": "cluster.from", "traffic_prices": "cluster.traffic_prices"}
-    meanings = MEANINGS["components"] | _meanings("vendor_queues", **inner_tables)
-    rows = {name: explained(_queue_rows(vendor), meanings | MEANINGS.get(name, {})) for name, vendor in QUEUES.items()}
+    meanings = MEANINGS["components"] | MEANINGS["vendor_queues"]
+    rows = {name: _explained(_queue_rows(vendor), meanings | MEANINGS.get(name, {})) for name, vendor in QUEUES.items()}
     return markdown(_with_own_keys_first(merged(rows)), "system")
 
 
