@@ -38,7 +38,7 @@ LOSS_COLOUR = "#d55e00"
 
 def publish(results: Sequence[Result], chart_page: Path = PAGE, page: Path = README) -> None:
     """Draw the chart, list every race that we lose, and count the floors that are met."""
-    table = Table("lost race", "fastest peer", "our time", "peer's time", "ratio", left=2, quiet=True)
+    table = Table("benchmark", "fastest peer", "our time", "peer's time", "ratio", left=2, quiet=True)
     for result in sorted(against_fastest_peers(results).values(), key=lambda result: result.ratio):
         if result.ratio < 1:
             times = format_time(result.ours_ns / 1e9), format_time(result.peer_ns / 1e9)
@@ -58,7 +58,7 @@ def summary(results: Sequence[Result]) -> str:
     losses = sum(result.ratio < 1 for result in races)
     timings = sum(result.peer == REFERENCE for result in results)
     return (
-        f"Against the fastest peer of each race, scalemodel wins {len(races) - losses} and loses {losses}. "
+        f"Against the fastest peer, scalemodel is faster in {len(races) - losses} and slower in {losses}. "
         f"[races.csv](races.csv) also has the slower peers, and {timings} timings of work "
         "without a peer."
     )

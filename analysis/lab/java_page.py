@@ -46,7 +46,7 @@ On five nodes with flushes and compaction running, a write of 1 kB took the foll
 the optimising compiler, on a busy machine. In [Microsoft's test](../../data/published_replication.csv), a write
 to one replica cost 0.60 times as much as one to three, and a write to five 1.70 times.
 The model's cost of one replica was chosen between the two sources, and that of five
-is 15% below Microsoft's. A plan therefore [treats the cost as a range](../reference/guesses.md).
+is 15% below Microsoft's. A plan therefore [treats the cost as a range](../reference/verdicts.md#guesses).
 
 {write_costs}"""
 

@@ -37,8 +37,8 @@ client's log and with `/proc` over the same window. For PostgreSQL, the CPU is t
 
 OBSERVED_METHOD = f"""\
 `./dev measure observed` reads a server's CPU at one rate, predicts it for another with
-[`[observed]`](../guides/running-cluster.md), and measures that rate in {RUNS} runs of {RUN_SECONDS:g} s. Arrivals are
-Poisson, on loopback. The server has one core, and the client another.
+[`[observed]`](../guides/measuring.md#a-running-cluster), and measures that rate in
+{RUNS} runs of {RUN_SECONDS:g} s. Arrivals are Poisson, on loopback. The server has one core, and the client another.
 
 "From 1 to 2" predicts twice the rate in the column *observed*. Each cell is the error against the median run, with the
 range of the runs.

@@ -18,7 +18,7 @@ replay in bytes of the server's default access log.
 Mixed traffic has the ranges too, and two sites with the same paths. 4% of its requests are POSTs, 8% must not be
 stored, and 3% are for missing pages. **A log overrates such traffic**, because it does not show `no-store`, and nginx's
 does not name the site. Only the POSTs are known to miss.
-[Filter the log](../guides/http-cache.md#leave-out-what-the-cache-does-not-store) before you size a cache from it."""
+[Filter the log](../guides/caches.md#leave-out-what-the-cache-does-not-store) before you size a cache from it."""
 
 BALANCERS = """\
 ## Load balancers

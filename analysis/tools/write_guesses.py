@@ -1,10 +1,10 @@
-"""Write the library's table of guesses into reference/guesses.md."""
+"""Write the library's table of guesses into reference/verdicts.md."""
 
 from generated import DOCS, with_parts
 
 from scalemodel.plan.values.guesses import GUESSES
 
-PAGE = DOCS / "reference" / "guesses.md"
+PAGE = DOCS / "reference" / "verdicts.md"
 
 
 def written() -> str:

@@ -1,4 +1,4 @@
-"""The class of disruption of a change, read from its keys as docs/reference/rules.md defines it."""
+"""The class of disruption of a change, read from its keys as docs/reference/verdicts.md defines it."""
 
 import re
 

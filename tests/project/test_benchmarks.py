@@ -116,7 +116,7 @@ print(*(line.get_xdata()[1] for line in chart(results).axes[0].lines if line.get
     text = page.read_text("utf-8")
     (row,) = [line for line in text.splitlines() if line.startswith("|")][2:]
     assert row.endswith("| numpy | 2 ns | 1 ns | 0.50 |")
-    assert "wins 1 and loses 1." in " ".join(text.split())
+    assert "faster in 1 and slower in 1." in " ".join(text.split())
     assert text.endswith("\n3 of 5 rows meet their floors.")
     assert (tmp_path / "pictures" / "races.png").exists()
 

@@ -8,7 +8,6 @@ import tomllib
 import pytest
 from click.testing import CliRunner
 from paths import ROOT
-from recorded_runs import measured
 from write_outputs import FENCE, README, written
 
 from scalemodel.cli import main
@@ -82,7 +81,6 @@ def test_its_count_of_lost_races_is_the_recorded_one():
     ("claim", "measurement"),
     [
         ("by a factor of 3", "by a factor of 3"),
-        ("2.3 percentage points", "| ½ or 2× | 2.3 points |"),
         ("72 percentage points too low", "72 percentage points too low"),
         ("median factor of 1.4", "| default | 1.40 |"),
         ("8.1 at worst", "| default | 1.40 | 8.1 |"),
@@ -93,16 +91,9 @@ def test_its_errors_are_those_of_the_page_on_accuracy(claim, measurement):
     assert any(measurement in page.read_text(encoding="utf-8") for page in (ROOT / "docs" / "models").glob("*.md"))
 
 
-@pytest.mark.parametrize(
-    ("claim", "quantities"),
-    [
-        ("real p99 at a stronger level can be {:.1f} times", "write .* p99"),
-        ("up to {:.1f} times longer", "stall of|catch-up"),
-    ],
-)
-def test_its_misses_are_those_of_the_real_servers(claim, quantities):
-    figures = measured("cassandra_levels", "cassandra_held_out", "kafka_partitions").filter(regex=quantities, axis=0)
-    assert claim.format((figures["measured"] / figures["predicted"]).max()) in TEXT
+def test_its_first_screen_quotes_the_verdict():
+    excerpt = re.search(r"```text\n(.*?)```", TEXT, re.DOTALL)[1]
+    assert [part for part in excerpt.split("...\n") if part.strip() not in dict(FENCE.findall(TEXT))["console"]] == []
 
 
 def test_ci_runs_its_test_command():

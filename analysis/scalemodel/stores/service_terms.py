@@ -63,7 +63,7 @@ class WritePrice(NamedTuple):
 class ServiceTerms(NamedTuple):
     """What a managed product promises and includes, from its provider's SLA and pricing page.
 
-    `docs/reference/costs.md` says which figures are not verified.
+    `docs/reference/resources.md` says which figures are not verified.
 
     Attributes
     ----------

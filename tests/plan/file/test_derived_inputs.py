@@ -135,7 +135,7 @@ def test_the_drift_of_a_correction(old, new, drift):
     ],
 )
 def test_the_ends_of_a_guess(guess, figure, factors):
-    """The ranges are those of docs/reference/guesses.md."""
+    """The ranges are those of docs/reference/verdicts.md."""
     plan = round_plan("cassandra", cluster={"capacity": None, "machine": "m6i.4xlarge"})
     model = Model(plan.design, plan.workload)
     (variation,) = (variation for variation in store_variations(model, lambda _: None) if variation.name == guess)
