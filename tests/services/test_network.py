@@ -72,6 +72,56 @@ def test_a_standby_region_serves_only_after_a_failover():
     assert [SystemState(system).utilisation("web"), after_failover.utilisation("web")] == pytest.approx([0.6, 0.6])
 
 
+def with_consumers(span="stretched", web=(), worker=(), queue=(), rate=600, **tables):
+    """Return a plan in three regions whose messages keep 3 workers busy."""
+    log = {"system": "kafka", "nodes": 9, "partitions": 24, "span": span, "consumer": "worker"} | dict(queue)
+    queues = {"jobs": {key: value for key, value in log.items() if value is not None}}
+    services = {"web": WEB | dict(web), "worker": {"nodes": 6, "workers": 2, "latency": "5 ms"} | dict(worker)}
+    return plan_of(["jobs"], rate, services, queues=queues, **in_regions(*REGIONS), **tables)
+
+
+MOSTLY_US = {"workload": {"regions": {US: 0.8, WEST: 0.1, EU: 0.1}}}
+RABBITMQ = {"system": "rabbitmq", "capacity": 20_000, "partitions": None}
+CONSUMER_GROUPS = [  # the last column is the share of the messages that the busiest worker gets
+    (MOSTLY_US, (), 2 / 24),
+    ({"web": {"regions": 1}}, (), 2 / 24),
+    ({"worker": {"nodes": 4}}, (), 3 / 24),
+    ({"queue": {"regions": 2, "nodes": 6}}, (), 2 / 24),
+    ({"queue": {"partitions": 2}}, (), 1 / 2),
+    ({}, ("region",), 3 / 24),
+    ({"queue": {"partitions": 20}}, ("node",), 2 / 20),
+    (MOSTLY_US | {"queue": RABBITMQ, "worker": {"nodes": 4}}, (), 1 / 8),
+    (MOSTLY_US | {"span": "per_region"}, (), 0.8 / 4),
+    ({"span": "per_region"}, ("region",), 2 / 3 / 4),
+]
+
+
+@pytest.mark.parametrize(("keys", "lost", "share"), CONSUMER_GROUPS, ids=str)
+def test_the_consumers_of_all_regions_share_a_stretched_queue(keys, lost, share):
+    system = with_consumers(**keys, rate=300).system
+    assert SystemState(system, lost=lost).utilisation("worker") == pytest.approx(1.5 * share)
+    simulated = simulate(system, situation_of(system, down=lost), calls=2e5, progress=False).components
+    worker = simulated.set_index("component").loc["worker"]
+    assert worker["calls_per_s"] == pytest.approx(300, rel=0.03)
+    idle_workers = 4 if share == 1 / 2 else 1  # a simulation reports the mean of a region, where 1 of 4 then reads
+    assert worker["utilisation"] == pytest.approx(1.5 * share / idle_workers, rel=0.05)
+
+
+def test_the_lag_of_a_stretched_queue_is_that_of_its_busiest_workers():
+    """The first region has two M/M/1 workers with 2 and 1 of the 7 partitions: 100 and 50 of 200 messages/s."""
+    trips = [{"between": list(pair), "seconds": "0.001 ms"} for pair in TRIPS]
+    plan = with_consumers(worker={"workers": 1}, queue={"partitions": 7, "latency": "0.01 ms"}, rate=350, **MOSTLY_US)
+    system = plan.with_values({"round_trips": trips}).system
+    lag = SystemState(system).lag("jobs").quantile(0.99)
+    assert 2 / 3 * math.exp(-100 * lag) + 1 / 3 * math.exp(-150 * lag) == pytest.approx(0.01, rel=0.1)
+    assert simulate(system, calls=1e6, progress=False).percentile("jobs", 0.99)[1] == pytest.approx(lag, rel=0.1)
+
+
+def test_the_consumers_of_a_stretched_queue_make_their_calls_in_their_own_regions():
+    plan = with_consumers(**MOSTLY_US).with_values({"services.api": API, "services.worker.calls": ["api"]})
+    assert SystemState(plan.system).utilisation("api") == pytest.approx(200 / 3_000)
+
+
 @pytest.mark.parametrize(("span", "partitions"), [("stretched", 12), ("per_region", 4)])
 def test_the_active_region_reads_all_partitions_of_a_stretched_queue(span, partitions):
     queue = {"system": "kafka", "nodes": 9, "partitions": 12, "span": span, "consumer": "worker"}

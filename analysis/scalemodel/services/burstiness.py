@@ -184,7 +184,7 @@ def _steps(system: System, name: str, load: float, rate: float, miss_ratio: floa
         (miss_ratio, part.calls),
         *((miss_ratio * load * request.rate / rate, request.calls) for request in own_requests if rate),
     ]
-    return sequences if part.consumer is None else [*sequences, (1.0, ((part.consumer,),))]
+    return [*sequences, *((share, ((delivery,),)) for share, delivery in system._deliveries(part))]
 
 
 def callers_first(system: System) -> list[str]:

@@ -326,6 +326,8 @@ class Part:
     _trace: TracedCache | None = field(default=None, compare=False, repr=False)
     _skew: KeySkew | None = field(default=None, repr=False)
     _has_fills: bool = field(default=False, repr=False)
+    _readers: tuple[tuple[str, float], ...] = field(default=(), repr=False)
+    """In a network, the copies of a stretched queue that deliver the messages published to this one, with shares."""
 
     def __post_init__(self) -> None:
         for name in ("latency", "usual_latency", "delivery_delay"):
@@ -560,7 +562,12 @@ class System:
 
     def called_by(self, part: Part) -> tuple[Call, ...]:
         """Return the direct calls of a component, including the call of a queue's consumer."""
-        return (*_calls_in(part.calls), *([part.consumer] if part.consumer else []))
+        return (*_calls_in(part.calls), *(call for _, call in self._deliveries(part)))
+
+    def _deliveries(self, part: Part) -> list[tuple[float, Call]]:
+        """Return the calls of a queue's consumers, each with its share of the messages. A message takes one of them."""
+        readers = [(share, self.parts[name]) for name, share in part._readers] or [(1.0, part)]
+        return [(share, reader.consumer) for share, reader in readers if reader.consumer is not None]
 
     @cached_property
     def _callers(self) -> Mapping[str, list[tuple[Part, Call]]]:
@@ -578,7 +585,8 @@ class System:
             for request in self.requests
         )
         callers = self._callers[name]
-        return bool(callers) and not is_entry and all(call is caller.consumer for caller, call in callers)
+        are_deliveries = (any(call is own for _, own in self._deliveries(caller)) for caller, call in callers)
+        return bool(callers) and not is_entry and all(are_deliveries)
 
     @cached_property
     def order(self) -> tuple[str, ...]:

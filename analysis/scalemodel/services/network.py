@@ -2,14 +2,17 @@
 
 Each component has a copy in each of its regions, with the nodes that are up there. Each type of request has a copy in
 each region with clients. A call goes to the nearest copy of its callee, and carries the round trip.
+
+A stretched queue has one group of consumers. All messages are published to its first copy, which deals them out to a
+copy for each region of the consumer.
 """
 
 import math
-from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from itertools import combinations
+from itertools import combinations, islice
 from typing import NamedTuple
 
 from .._base.mapping import FrozenMapping
@@ -70,6 +73,11 @@ def original_name(copy: str) -> str:
     return copy.partition(SEPARATOR)[0]
 
 
+def is_stretched(part: Part) -> bool:
+    """Return whether a component is a queue with one cluster over several regions."""
+    return isinstance(part.rules, QueueRules) and part.rules.clusters == 1 and part.regions > 1
+
+
 def networks(system: System, lost: tuple[Level, ...] = (), *, joins_routes: bool = True) -> list[Network]:
     """Return the network of a system for each region in which the failures may happen.
 
@@ -104,10 +112,12 @@ def _placements(system: System, lost: tuple[Level, ...]) -> Iterator[tuple[Colle
     """Yield the failed regions, and the regions in which nodes and zones fail.
 
     Any region may lose a node or a zone, so one network has that loss in all of them. The regions take turns only if
-    the loss leaves a component without nodes in one of them, because its calls then go to another.
+    the loss leaves a component without nodes in one of them, because its calls then go to another, or if there is a
+    stretched queue, whose consumers in all regions make up for the loss.
     """
     regions = range(region_count(system))
     local_loss = _without_regions(lost)
+    shares_the_loss = bool(local_loss) and any(map(is_stretched, system.parts.values()))
     empties_a_region = any(
         not _nodes_left_in_region(part, part.nodes // len(regions_of(system, part)), local_loss)
         for part in system.parts.values()
@@ -115,7 +125,7 @@ def _placements(system: System, lost: tuple[Level, ...]) -> Iterator[tuple[Colle
     )
     for failed in combinations(regions, min(lost.count("region"), len(regions))):
         remaining = [region for region in regions if region not in failed]
-        if empties_a_region and remaining:
+        if (empties_a_region or shares_the_loss) and remaining:
             yield from ((failed, [region]) for region in remaining)
         else:
             yield failed, remaining
@@ -169,6 +179,14 @@ def _is_one_queue(part: Part) -> bool:
     return part.hosted or part.rules is not None
 
 
+def _dealt_to_nodes(partitions: int, nodes: Sequence[int]) -> list[int]:
+    """Return the partitions of each region, given its nodes. The regions take turns at the remainder, a node each."""
+    per_node, remainder = divmod(partitions, sum(nodes))
+    turns = (index for turn in range(max(nodes)) for index, count in enumerate(nodes) if turn < count)
+    extra = Counter(islice(turns, remainder))
+    return [per_node * count + extra[index] for index, count in enumerate(nodes)]
+
+
 class _Unfolding:
     """The copies of a system's components at some sites."""
 
@@ -178,31 +196,60 @@ class _Unfolding:
 
     def network(self, routes: Mapping[str, Request], lost: tuple[Level, ...]) -> Network:
         """Return the network with the copies of some requests."""
-        sites = [
-            (part, site)
-            for name, part in self._system.parts.items()
-            for site in (self._layout[name][:1] if _is_one_queue(part) else self._layout[name])
-        ]
-        parts = {self._name(part.name, site.region): self._part(part, site) for part, site in sites}
-        nodes = {self._name(part.name, site.region): site.nodes_left for part, site in sites}
+        sites = [entry for part in self._system.parts.values() for entry in self._copies(part)]
+        parts = {copy.name: copy for copy, _ in sites}
+        nodes = {copy.name: site.nodes_left for copy, site in sites}
         copies = {route.name: dict(self._requests(route)) for route in dict.fromkeys(routes.values())}
         requests = tuple(request for own_copies in copies.values() for request in own_copies.values())
         origins = {name: tuple(copies[route.name]) for name, route in routes.items()}
         return Network(replace(self._system, requests=requests, parts=parts), nodes, lost, origins)
 
+    def _copies(self, part: Part) -> list[tuple[Part, _Site]]:
+        sites = self._layout[part.name]
+        if self._has_one_group(part):
+            return [(copy, sites[0]) for copy in self._readers(part)]
+        return [(self._part(part, site), site) for site in (sites[:1] if _is_one_queue(part) else sites)]
+
+    def _has_one_group(self, part: Part) -> bool:
+        """Return whether a component is a queue whose messages are shared by consumers with nodes in each region."""
+        return (
+            is_stretched(part) and part.consumer is not None and not _is_one_queue(self._system.parts[part.consumer.to])
+        )
+
+    def _readers(self, queue: Part) -> list[Part]:
+        """Return a copy of a queue for each region that reads it. The nodes that are up share the messages evenly."""
+        assert queue.consumer is not None
+        sites = self._layout[queue.consumer.to]
+        nodes = [max(site.nodes_left, 1) for site in sites]
+        weights = _dealt_to_nodes(queue.partitions, nodes) if queue.partitions else nodes
+        copies = [
+            replace(
+                queue,
+                name=f"{queue.name}{SEPARATOR}{site.region}" if index else queue.name,
+                consumer=self._call(queue.consumer, self._end(queue.name, site.region), site.region),
+                partitions=queue.partitions and weight,
+            )
+            for index, (site, weight) in enumerate(zip(sites, weights, strict=True))
+            if weight
+        ]
+        shares = (weight / sum(weights) for weight in weights if weight)
+        readers = tuple((copy.name, share) for copy, share in zip(copies, shares, strict=True))
+        return [replace(copies[0], _readers=readers), *copies[1:]]
+
     def _regions(self, name: str) -> list[int]:
         return [site.region for site in self._layout[name]]
 
     def _name(self, name: str, region: int) -> str:
-        is_first = region == self._layout[name][0].region or _is_one_queue(self._system.parts[name])
+        part = self._system.parts[name]
+        is_first = region == self._layout[name][0].region or _is_one_queue(part) or self._has_one_group(part)
         return name if is_first else f"{name}{SEPARATOR}{region}"
 
     def _end(self, callee: str, start: int) -> int:
         return nearest(self._system, start, self._regions(callee))[0]
 
-    def _call(self, call: Call, start: int) -> Call:
+    def _call(self, call: Call, start: int, end: int | None = None) -> Call:
         callee = self._system.parts[call.to]
-        end = self._end(call.to, start)
+        end = self._end(call.to, start) if end is None else end
         return replace(
             call,
             to=self._name(call.to, end),
@@ -234,34 +281,16 @@ class _Unfolding:
         assert queue.consumer is not None
         regions = self._regions(queue.name)
         clusters = queue.rules.clusters if isinstance(queue.rules, QueueRules) else queue.regions
-        if clusters == 1 and (queue.name, region) in self._reached:  # idle consumers leave their partitions to others
-            regions = [start for start in regions if (queue.name, start) in self._reached]
+        if clusters == 1:
+            return partitions
         end = self._end(queue.consumer.to, region)
-        owners = regions if clusters == 1 else sorted(regions_of(self._system, queue))  # a failed cluster keeps its own
+        owners = sorted(regions_of(self._system, queue))  # a failed cluster keeps its own
         own_partitions = (
             _share_of(partitions, len(owners), owners.index(start))
             for start in regions
             if self._end(queue.consumer.to, start) == end
         )
         return max(sum(own_partitions), 1)
-
-    @cached_property
-    def _reached(self) -> set[tuple[str, int]]:
-        """The components that receive calls, each with the regions in which it does."""
-        system = self._system
-        reached = set[tuple[str, int]]()
-
-        def visit(name: str, region: int) -> None:
-            if (name, region) not in reached:
-                reached.add((name, region))
-                for call in system.calls_of(system.parts[name]):
-                    visit(call.to, self._end(call.to, region))
-
-        for service in {request.service for request in system.requests}:
-            for start in client_shares(system, system.parts[service]):
-                for end in nearest(system, start, self._regions(service)):
-                    visit(service, end)
-        return reached
 
     def _requests(self, request: Request) -> Iterator[tuple[Origin, Request]]:
         """Yield the copies of a request. The clients of a failed region go to the nearest, and split if several are."""

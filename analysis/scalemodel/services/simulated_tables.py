@@ -256,6 +256,10 @@ class SimulationTables:
                 row["in_turn"] = True
             elif part._skew is not None and pool.queues > 1:
                 row["hot"] = (busiest_share(part, pool.queues) * pool.queues - 1) / (pool.queues - 1)
+        for queue in self.system.parts.values():
+            shares = [share for _, share in queue._readers]
+            for i, (name, _) in enumerate(queue._readers):  # their deliveries are consecutive operations
+                rows["passed_on"][self.groups.index(name)] = sum(shares[i + 1 :]) / sum(shares[i:])
         return rows
 
     @property

@@ -7,7 +7,7 @@ from functools import cached_property
 
 from .components import FULL, Level, Steps, System
 from .losses import nodes_left
-from .network import Network, networks, original_name
+from .network import Network, is_stretched, networks, original_name
 from .network_state import NetworkState, ResponseTime
 from .pools import PoolLoad, PoolName
 from .queue_rules import QueueRules, scarcest_limit
@@ -81,6 +81,8 @@ class SystemState:
 
     def even_rate(self, name: str) -> float:
         """Return the calls per second that a component would receive if each region had as many as the busiest."""
+        if self.system._is_consumer(name) and all(is_stretched(queue) for queue, _ in self.system._callers[name]):
+            return self.rate(name)  # the messages follow the nodes
         return max(len(state.network.copies[name]) * state.arrivals[copy].rate for state, copy in self._copies(name))
 
     def busiest_region(self, queue: str) -> tuple[float, int]:
@@ -295,7 +297,9 @@ class SystemState:
 
     def lag(self, queue: str) -> ResponseTime:
         """Return the time from publishing a message until it has been handled."""
-        return _slowest([state.lag(copy) for state, copy in self._busy_copies(queue)])
+        copies = self._copies(queue)
+        busy_copies = [(state, copy) for state, copy in copies if state.message_rate(copy)] or copies[:1]
+        return _slowest([state.lag(copy) for state, copy in busy_copies])
 
 
 def _slowest(responses: Sequence[ResponseTime]) -> ResponseTime:

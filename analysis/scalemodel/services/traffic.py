@@ -226,8 +226,8 @@ def arrivals(
     for name in system.order:
         part = system.parts[name]
         add_calls(part.calls, arrivals_by_component[name].rate * miss_ratio(part, name in cold))
-        if part.consumer is not None:
-            add_calls(((part.consumer,),), arrivals_by_component[name].rate)
+        for share, delivery in system._deliveries(part):
+            add_calls(((delivery,),), share * arrivals_by_component[name].rate)
     rates = {name: calls.rate for name, calls in arrivals_by_component.items()}
     miss_ratios = {name: miss_ratio(part, name in cold) for name, part in system.parts.items()}
     pools = {}

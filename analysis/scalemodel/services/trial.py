@@ -98,7 +98,7 @@ def _seconds_needed(state: NetworkState, name: str) -> float:
         rate = state.requests[name]
     else:
         consumer = state.system.parts[name].consumer
-        rate = state.arrivals[name].rate * (consumer.share if consumer else 0.0)
+        rate = state.message_rate(name) * (consumer.share if consumer else 0.0)
     response = _modelled(state, name)
     p99 = response.quantile(0.99 * response.served)
     return max(RESPONSE_MARGIN * MIN_RESPONSES / rate, MIN_P99S_PER_TRIAL * p99) if rate else math.inf

@@ -90,8 +90,8 @@ class Callers:
             if part.threads:
                 self.holding[name] = {name: float(self.calls[name].sum())}
             self._add_steps(part, part.calls, miss_share * self.calls[name], self.max_concurrent[name])
-            if part.consumer is not None:
-                self._add_steps(part, ((part.consumer,),), self.calls[name], unlimited)
+            for share, delivery in system._deliveries(part):
+                self._add_steps(part, ((delivery,),), share * self.calls[name], unlimited)
             if part._has_fills:
                 self.calls[name] = self.calls[name] * (1 + miss_share)
 

@@ -110,7 +110,7 @@ def _is_milder(situation: Situation, other: Situation, system: System) -> bool:
 
 def _copies(state: NetworkState, target: Target) -> list[str]:
     if target.metric in LAGS:
-        return [copy for copy in state.network.copies[target.subject] if state.arrivals[copy].rate]
+        return [copy for copy in state.network.copies[target.subject] if state.message_rate(copy)]
     requests = (state.network.requests[origin.name] for origin in state.network.origins[target.subject])
     return [request.name for request in requests if not request.users or users_in_region(request, state.load)]
 

@@ -42,7 +42,7 @@ PART = _record("timeout stall resume worked held", "workers threads attempts job
 - expected: whether a timeout event is scheduled."""
 
 OPERATION = _record(
-    "hits handed hot occupied trip included_wait",
+    "hits handed passed_on hot occupied trip included_wait",
     "part work time_map think first_call end_call message fill first_node nodes partitions first_pooled in_turn",
 )
 """An operation of a component. The first operations are those that clients and queues start.
@@ -55,6 +55,7 @@ OPERATION = _record(
 - trip: the round trip to the region of the component. A job makes it before it arrives.
 - first_call, end_call: the range of its calls.
 - message, handed: the operation that starts asynchronously after the response (or -1), and its probability.
+- passed_on: for the delivery of a message, the probability that the next operation gets the message instead.
 - think: the quantile table of the think time; -1 for open arrivals.
 - first_node, nodes: the range of its nodes.
 - first_pooled: the first node of its component, from which the owners of pools are counted.
@@ -363,7 +364,10 @@ def end(system, now, one):
     if job.due < np.inf:
         stop_waiting(part, system.jobs, one)
     if operation.message >= 0 and not job.failed and (operation.handed == 1 or share(clock) < operation.handed):
-        call(system, now, operation.message, CLIENT, job.came, 1, operation.message)
+        message = operation.message
+        while system.operations[message].passed_on and share(clock) < system.operations[message].passed_on:
+            message += 1
+        call(system, now, message, CLIENT, job.came, 1, message)
     if operation.fill >= 0 and not job.hit and not job.failed:
         call(system, now, operation.fill, NOBODY, now, 1, -1)
     caller = answer(system, now, one, job.failed)
