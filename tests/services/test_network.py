@@ -140,7 +140,7 @@ def test_advice_has_the_partitions_that_the_busiest_region_needs(tables, partiti
     queues = {"jobs": {"system": "kafka", "nodes": 6, "partitions": 12, "consumer": "worker"}}
     services = {"worker": {"nodes": 12, "workers": 8, "latency": "5 ms"}}
     plan = plan_of(["jobs"], 3_001, services, queues=queues, **in_regions(US, EU), **tables)
-    assert plan.evaluate().change == {"queues.jobs.partitions": partitions}
+    assert advised_change(plan.evaluate()) == {"queues.jobs.partitions": partitions}
 
 
 def test_clients_make_a_round_trip_to_a_service_in_another_region():
