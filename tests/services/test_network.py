@@ -122,6 +122,30 @@ def test_the_consumers_of_a_stretched_queue_make_their_calls_in_their_own_region
     assert SystemState(plan.system).utilisation("api") == pytest.approx(200 / 3_000)
 
 
+@pytest.mark.parametrize(
+    ("keys", "utilisation"),
+    [
+        (MOSTLY_US, 0.25),
+        ({"span": "per_region"}, 0.25),
+        (MOSTLY_US | {"span": "per_region"}, 0.6),
+        ({"span": "per_region", "worker": {"nodes": 4}}, 0.5),
+        ({"span": "per_region", "web": {"regions": 1}}, 0.75),
+    ],
+    ids=str,
+)
+def test_a_backlog_drains_in_each_region_alone_unless_the_queue_is_stretched(keys, utilisation):
+    [row] = with_consumers(**keys).recovery(outage=60).to_frame().itertuples()
+    assert row.drain_seconds == pytest.approx(60 * utilisation / (1 - utilisation), rel=0.01)
+    assert row.largest_backlog == pytest.approx(60 * 600)
+
+
+def test_the_consumers_of_a_region_scale_up_to_their_part_of_the_limit():
+    """The only region with messages has 4 of 12 nodes, which handle 1,600 messages/s."""
+    worker = {"nodes": 3, "scale": {"max_replicas": 12}}
+    plan = with_consumers("per_region", {"regions": 1}, worker, rate=1_700)
+    assert plan.recovery().to_frame()[["most_consumers", "drain_seconds"]].to_numpy().tolist() == [[4, math.inf]]
+
+
 @pytest.mark.parametrize(("span", "partitions"), [("stretched", 12), ("per_region", 4)])
 def test_the_active_region_reads_all_partitions_of_a_stretched_queue(span, partitions):
     queue = {"system": "kafka", "nodes": 9, "partitions": 12, "span": span, "consumer": "worker"}

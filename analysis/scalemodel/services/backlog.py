@@ -1,6 +1,7 @@
 """The backlog of each queue after an outage or a jump in load, and the time that consumers need to clear it."""
 
 import math
+from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
@@ -8,7 +9,9 @@ from typing import NamedTuple
 
 from ..capacity.lag_scaling import LagScaler, ScaledOnLag, consumers_needed, scale_on_lag
 from ..display import format_time
-from .components import System
+from .components import Part, System
+from .network import is_stretched
+from .regions import region_count
 from .situations import TARGET_UTILISATION, consumed_rate, situations
 from .state import SystemState
 
@@ -21,8 +24,8 @@ class CatchUp(NamedTuple):
     queue, consumer : str
     after : str
         The cause of the backlog, such as "1 min without consumers".
-    course : ScaledOnLag
-        The lag and the number of consumers over time.
+    courses : tuple of ScaledOnLag
+        The lag and the number of consumers over time, in each region that drains by itself.
     steady : str
         If the lag keeps returning, the setting that stops the oscillation.
     """
@@ -30,8 +33,13 @@ class CatchUp(NamedTuple):
     queue: str
     consumer: str
     after: str
-    course: ScaledOnLag
+    courses: tuple[ScaledOnLag, ...]
     steady: str
+
+    @property
+    def course(self) -> ScaledOnLag:
+        """The course of the region that drains last."""
+        return max(self.courses, key=lambda course: course.drained)
 
 
 def catch_ups(system: System, outage: float = 60.0) -> list[CatchUp]:
@@ -66,28 +74,67 @@ def _catch_ups_after(system: System, cause: str, load_before: float, load: float
         if consumer.scale is None and not outage:
             continue
         scaler = consumer.scale or LagScaler(consumer.nodes, consumer.nodes)
+        groups = _consumer_groups(state, queue, scaler)
         node_rate = consumed_rate(system, consumer, load)
         workers = consumer.workers
         if consumer._has_thread_per_partition and queue.partitions and (held_share := state.threads(consumer.name)):
             workers = max(workers, math.ceil(queue.partitions / scaler.max_replicas))
-            node_rate = min(node_rate, state.rate(consumer.name) / held_share / queue.partitions * workers)
+            partition_share = max(group.share / (group.partitions or 1) for group in groups)
+            node_rate = min(node_rate, state.rate(consumer.name) * partition_share / held_share * workers)
         node_rate *= rate / state.rate(consumer.name)  # messages of this queue, beside other calls
-        recovery_with = partial(
-            scale_on_lag,
-            rate,
-            node_rate,
-            before=state_before.rate(queue.name),
-            outage=outage,
-            workers=workers,
-            partitions=queue.partitions,
-        )
-        timeline = recovery_with(scaler)
+        recoveries = [
+            partial(
+                scale_on_lag,
+                group.share * rate,
+                node_rate,
+                before=group.share * state_before.rate(queue.name),
+                outage=outage,
+                workers=workers,
+                partitions=group.partitions,
+            )
+            for group in groups
+        ]
+        courses = tuple(recovery(group.scaler) for recovery, group in zip(recoveries, groups, strict=True))
         stabilising_setting = ""
-        if timeline.returns:
+        if any(course.returns for course in courses):
             threshold = max(math.floor(TARGET_UTILISATION * consumer.workers), 1)
             stabilising_setting = f"scale.lag_threshold = {threshold}"
-            if recovery_with(replace(scaler, lag_threshold=threshold)).returns:
-                stabilising_setting = f"nodes = {consumers_needed(rate, node_rate, workers, queue.partitions)}"
-        yield CatchUp(
-            queue=queue.name, consumer=consumer.name, after=cause, course=timeline, steady=stabilising_setting
-        )
+            if any(
+                recovery(replace(group.scaler, lag_threshold=threshold)).returns
+                for recovery, group in zip(recoveries, groups, strict=True)
+            ):
+                nodes = max(consumers_needed(own.share * rate, node_rate, workers, own.partitions) for own in groups)
+                stabilising_setting = f"nodes = {groups[0].regions * nodes}"
+        yield CatchUp(queue.name, consumer.name, cause, courses, stabilising_setting)
+
+
+class _Group(NamedTuple):
+    """Consumers that clear a backlog by themselves, with their share of the messages, in one of some regions."""
+
+    share: float
+    partitions: int | None
+    scaler: LagScaler
+    regions: int
+
+
+def _consumer_groups(state: SystemState, queue: Part, scaler: LagScaler) -> list[_Group]:
+    """Return the consumers of each region that receives messages. Those of a stretched queue are one group."""
+    assert queue.consumer is not None
+    whole = [_Group(1.0, queue.partitions, scaler, 1)]
+    if region_count(state.system) == 1 or is_stretched(queue):
+        return whole
+    [largest] = SystemState(state.system.with_nodes({queue.consumer.to: scaler.max_replicas}), state.load).placements
+    network = largest.network
+    regions = len(network.copies[queue.consumer.to])
+    if regions == 1:
+        return whole
+    rates: dict[tuple[str, int | None], float] = defaultdict(float)
+    for name in network.copies[queue.name]:
+        if (copy := network.system.parts[name]).consumer and (rate := largest.message_rate(name)):
+            rates[copy.consumer.to, copy.partitions] += rate
+    groups = []
+    for (name, partitions), rate in rates.items():
+        nodes = network.nodes[name]
+        limits = replace(scaler, max_replicas=nodes, min_replicas=min(math.ceil(scaler.min_replicas / regions), nodes))
+        groups.append(_Group(rate / math.fsum(rates.values()), partitions, limits, regions))
+    return groups
