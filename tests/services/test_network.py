@@ -103,7 +103,7 @@ def test_the_consumers_of_all_regions_share_a_stretched_queue(keys, lost, share)
     simulated = simulate(system, situation_of(system, down=lost), calls=2e5, progress=False).components
     worker = simulated.set_index("component").loc["worker"]
     assert worker["calls_per_s"] == pytest.approx(300, rel=0.03)
-    idle_workers = 4 if share == 1 / 2 else 1  # a simulation reports the mean of a region, where 1 of 4 then reads
+    idle_workers = 4 if system.parts["jobs"].partitions == 2 else 1  # a simulation gives the mean of a region
     assert worker["utilisation"] == pytest.approx(1.5 * share / idle_workers, rel=0.05)
 
 

@@ -108,7 +108,7 @@ def _catch_ups_after(system: System, cause: str, load_before: float, load: float
         yield CatchUp(queue.name, consumer.name, cause, courses, stabilising_setting)
 
 
-class _Group(NamedTuple):
+class _ConsumerGroup(NamedTuple):
     """Consumers that clear a backlog by themselves, with their share of the messages, in one of some regions."""
 
     share: float
@@ -117,10 +117,10 @@ class _Group(NamedTuple):
     regions: int
 
 
-def _consumer_groups(state: SystemState, queue: Part, scaler: LagScaler) -> list[_Group]:
+def _consumer_groups(state: SystemState, queue: Part, scaler: LagScaler) -> list[_ConsumerGroup]:
     """Return the consumers of each region that receives messages. Those of a stretched queue are one group."""
     assert queue.consumer is not None
-    whole = [_Group(1.0, queue.partitions, scaler, 1)]
+    whole = [_ConsumerGroup(1.0, queue.partitions, scaler, 1)]
     if region_count(state.system) == 1 or is_stretched(queue):
         return whole
     [largest] = SystemState(state.system.with_nodes({queue.consumer.to: scaler.max_replicas}), state.load).placements
@@ -136,5 +136,5 @@ def _consumer_groups(state: SystemState, queue: Part, scaler: LagScaler) -> list
     for (name, partitions), rate in rates.items():
         nodes = network.nodes[name]
         limits = replace(scaler, max_replicas=nodes, min_replicas=min(math.ceil(scaler.min_replicas / regions), nodes))
-        groups.append(_Group(rate / math.fsum(rates.values()), partitions, limits, regions))
+        groups.append(_ConsumerGroup(rate / math.fsum(rates.values()), partitions, limits, regions))
     return groups
