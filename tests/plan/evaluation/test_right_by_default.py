@@ -54,6 +54,9 @@ def test_a_failure_for_unstated_clients_names_their_key_before_any_advice():
     verdict = in_two_regions().evaluate()
     assert not verdict.holds
     assert 'workload.regions = { us-east-1 = "100%", eu-west-1 = "0%" }' in verdict.finding
+    assert [text.count("workload.regions") for text in (verdict.verdict, str(verdict), verdict._repr_html_())] == [
+        1
+    ] * 3
 
 
 # ---- default limits

@@ -31,7 +31,7 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     decision = evaluation._decision
     keys = (*keys_of(largest_failure(evaluation.missed).target), *SIZE_KEYS) if evaluation.missed else ("targets",)
     caveats = evaluation._caveats
-    estimate = Note(estimate_sentence(decision.estimates), "assumed")
+    estimate = Note(estimate_sentence(decision.estimates_beside_finding), "assumed")
     drift = drift_notes(plan._code_links)  # which is shown as a reason to fail
     review = Review(
         path=path,
