@@ -151,6 +151,35 @@ def test_cpu_times_below_the_reading_do_not_pay_for_a_smaller_cluster(review):
     assert not review(WALLET, smaller)["holds"]
 
 
+def test_first_cpu_times_do_not_hide_another_mix(review):
+    """The guessed times are equal for reads and writes. With the stated ones, the new mix needs five times the CPU."""
+    base = (
+        'system = "memcached"\n'
+        'workload = { rate = 100_000, read_fraction = 0.95, objects = 1000, object_bytes = "100 B" }\n'
+        'cluster = { nodes = 3, machine = "r6g.large" }\n'
+        'observed = { rate = 100_000, nodes = 3, machine = "r6g.large", cpu = "50%" }\n'
+        'targets = { utilisation = "70%" }\n'
+    )
+    stated = base.replace("{ nodes = 3,", '{ nodes = 3, cpu = { read = "5 us", write = "50 us" },')
+    assert fits(review(base, stated))
+    changed = stated.replace("0.95", "0.3")
+    [problem] = review(base, changed)["problems"]
+    assert "moves by more than 5%" in problem
+    assert not review(base, changed.replace('"50%"', '"50%", workload.read_fraction = 0.95'))["holds"]
+
+
+@pytest.mark.parametrize(("before", "after", "holds"), [(1, 3, False), (1, 2, True), (3, 4, True)])
+def test_more_data_in_the_file_does_not_show_that_a_quota_was_raised(review, before, after, holds):
+    """The default quota of etcd is 2 GiB."""
+    text = (
+        'system = "etcd"\n'
+        'workload = { rate = 100, data = "? GB" }\n'
+        'cluster = { nodes = 3, machine = "m6id.xlarge" }\n'
+        'observed = { rate = 100, nodes = 3, machine = "m6id.xlarge", cpu = "10%" }\n'
+    )
+    assert review(text.replace("?", str(before)), text.replace("?", str(after)))["holds"] == holds
+
+
 def test_the_advice_begins_with_the_least_change_that_passes(review):
     verdict = review(POOLS, POOLS.replace("pool = 10", "pool = 20"))["verdict"]
     least, _, rest = verdict.partition("The least change that passes: ")[2].partition(". ")

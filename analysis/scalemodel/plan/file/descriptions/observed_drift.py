@@ -126,6 +126,8 @@ def missing_context(calibration: Calibration, values: Mapping[str, Any]) -> dict
             )
         except InputError:
             return True
+        if new_calibration._raised_limits - calibration._raised_limits:  # a planned size shows no raised quota
+            return True
         capped_keys = {cap.resource for cap in calibration.caps + new_calibration.caps}
         cap_drifts = [abs(new_calibration.factor(key) / calibration.factor(key) - 1) for key in capped_keys]
         return max([*drifts(calibration, new_calibration).values(), *cap_drifts], default=0.0) > NEGLIGIBLE_DRIFT
