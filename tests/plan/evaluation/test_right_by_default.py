@@ -154,6 +154,13 @@ def test_a_quota_that_the_observed_cluster_exceeds_has_been_raised(system, machi
     assert missed(small) == {"quota"}
 
 
+@pytest.mark.parametrize(("nodes", "expected"), [(498, set()), (504, {"quota"})])
+def test_a_raised_quota_ends_at_the_most_that_can_be_granted(nodes, expected):
+    cluster = {"nodes": nodes, "machine": "r6g.large"}
+    observed = cluster | {"rate": 100, "cpu": "10%", "nodes": 96}
+    assert missed(Plan.of(system="elasticache", workload={"rate": 100}, cluster=cluster, observed=observed)) == expected
+
+
 @pytest.mark.parametrize(
     ("tables", "key"),
     [
