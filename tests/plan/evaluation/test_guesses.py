@@ -338,5 +338,6 @@ def test_a_new_cap_does_not_hide_less_hardware_from_the_gate(tmp_path, before, a
     base.write_text(CAPPED.format(keys=before), encoding="utf-8")
     path.write_text(CAPPED.format(keys=after), encoding="utf-8")
     assert read_plan(path).evaluate().holds
-    output = CliRunner().invoke(main, ["check", str(path), "--base", str(base)]).output
-    assert output.startswith(f"{path}: {'NOT CONFIRMED (state observed.iops)' if passes else 'FAIL'}")
+    result = CliRunner().invoke(main, ["check", str(path), "--base", str(base)])
+    assert result.exit_code == 1
+    assert result.output.startswith(f"{path}: {'NOT CONFIRMED (state observed.iops)' if passes else 'FAIL'}")

@@ -186,7 +186,7 @@ def test_commands_name_the_guess_behind_a_quiet_reading(tmp_path, command):
     path = tmp_path / "plan.toml"
     path.write_text("\n".join(f"{key} = {toml(plan.value(key))}" for key in (*TABLES, "observed")), encoding="utf-8")
     output = CliRunner().invoke(main, [*command.split(), str(path)]).output
-    assert "CPU time at a higher load" in " ".join(output.split())
+    assert " ".join(output.split()).count("Measure the CPU time at a higher load") == 1
 
 
 def test_events_and_growth_do_not_make_a_reading_quiet():

@@ -42,6 +42,16 @@ def test_five_replicas_get_the_larger_machine_in_unequal_regions(plan, five):
     assert applied.cost == five.cost == pytest.approx(36_193, rel=0.01)
 
 
+@pytest.mark.slow
+def test_a_latency_target_keeps_that_size_unless_remote_clients_miss_it(plan, five):
+    remote = plan.replace(read_p95="20 ms")
+    assert not remote.with_values(five.changes).evaluate().holds
+    local = remote.with_values({"workload.regions": dict(zip(REGIONS, ("100%", "0%", "0%"), strict=True))})
+    (option,) = local.compare(replicas=[5], sized=True).options
+    assert option.holds
+    assert option.changes == five.changes
+
+
 @pytest.mark.weekly
 def test_each_option_has_its_own_size_and_names_its_hardware(plan, five):
     comparison = plan.compare(replicas=[3, 5, 7], sized=True)

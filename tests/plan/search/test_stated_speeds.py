@@ -189,6 +189,8 @@ def test_check_accepts_a_smaller_machine_only_if_the_scaled_capacity_is_enough(t
     change(("2xlarge", "xlarge"), ("nodes = 12", "nodes = 24"), text=WALLET)
     assert "misleads the next change" in review()["problems"][0]
     assert "`capacity = 11000`" in review()["notes"][0]
+    problems = review("--min-headroom", "60%")["problems"]  # as written, the headroom is over 100%
+    assert any("--min-headroom" in problem for problem in problems)
     change(("2xlarge", "xlarge"), ("nodes = 12", "nodes = 24"), ("22_000", "11_000"), text=WALLET)
     assert review()["passed"]
     assert not review("--min-headroom", "60%")["passed"]
