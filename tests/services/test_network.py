@@ -104,7 +104,7 @@ def test_the_consumers_of_all_regions_share_a_stretched_queue(keys, lost, share)
     simulated = simulate(system, situation_of(system, down=lost), calls=2e5, progress=False).components
     worker = simulated.set_index("component").loc["worker"]
     assert worker["calls_per_s"] == pytest.approx(300, rel=0.03)
-    idle_workers = 4 if share == 1 / 2 else 1  # a simulation reports the mean of a region, where 1 of 4 then reads
+    idle_workers = 4 if system.parts["jobs"].partitions == 2 else 1  # a simulation gives the mean of a region
     assert worker["utilisation"] == pytest.approx(1.5 * share / idle_workers, rel=0.05)
 
 
@@ -121,6 +121,30 @@ def test_the_lag_of_a_stretched_queue_is_that_of_its_busiest_workers():
 def test_the_consumers_of_a_stretched_queue_make_their_calls_in_their_own_regions():
     plan = with_consumers(**MOSTLY_US).replace(**{"services.api": API, "services.worker.calls": ["api"]})
     assert SystemState(plan.system).utilisation("api") == pytest.approx(200 / 3_000)
+
+
+@pytest.mark.parametrize(
+    ("keys", "utilisation"),
+    [
+        (MOSTLY_US, 0.25),
+        ({"span": "per_region"}, 0.25),
+        (MOSTLY_US | {"span": "per_region"}, 0.6),
+        ({"span": "per_region", "worker": {"nodes": 4}}, 0.5),
+        ({"span": "per_region", "web": {"regions": 1}}, 0.75),
+    ],
+    ids=str,
+)
+def test_a_backlog_drains_in_each_region_alone_unless_the_queue_is_stretched(keys, utilisation):
+    [row] = with_consumers(**keys).recovery(outage=60).to_frame().itertuples()
+    assert row.drain_seconds == pytest.approx(60 * utilisation / (1 - utilisation), rel=0.01)
+    assert row.largest_backlog == pytest.approx(60 * 600)
+
+
+def test_the_consumers_of_a_region_scale_up_to_their_part_of_the_limit():
+    """The only region with messages has 4 of 12 nodes, which handle 1,600 messages/s."""
+    worker = {"nodes": 3, "scale": {"max_replicas": 12}}
+    plan = with_consumers("per_region", {"regions": 1}, worker, rate=1_700)
+    assert plan.recovery().to_frame()[["most_consumers", "drain_seconds"]].to_numpy().tolist() == [[4, math.inf]]
 
 
 @pytest.mark.parametrize(("span", "partitions"), [("stretched", 12), ("per_region", 4)])

@@ -54,6 +54,9 @@ def test_a_failure_for_unstated_clients_names_their_key_before_any_advice():
     verdict = in_two_regions().evaluate()
     assert not verdict.holds
     assert 'workload.regions = { us-east-1 = "100%", eu-west-1 = "0%" }' in verdict._finding
+    assert [text.count("workload.regions") for text in (verdict.verdict, str(verdict), verdict._repr_html_())] == [
+        1
+    ] * 3
 
 
 # ---- default limits
@@ -149,6 +152,13 @@ def test_a_quota_that_the_observed_cluster_exceeds_has_been_raised(system, machi
     else:
         small = Plan.of(workload={"rate": 100}, **tables | {"observed": tables["observed"] | {"nodes": 84}})
     assert missed(small) == {"quota"}
+
+
+@pytest.mark.parametrize(("nodes", "expected"), [(498, set()), (504, {"quota"})])
+def test_a_raised_quota_ends_at_the_most_that_can_be_granted(nodes, expected):
+    cluster = {"nodes": nodes, "machine": "r6g.large"}
+    observed = cluster | {"rate": 100, "cpu": "10%", "nodes": 96}
+    assert missed(Plan.of(system="elasticache", workload={"rate": 100}, cluster=cluster, observed=observed)) == expected
 
 
 @pytest.mark.parametrize(
