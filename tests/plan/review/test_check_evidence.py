@@ -143,7 +143,7 @@ def test_a_change_passes_with_the_cpu_times_that_its_review_asks_for(review):
     stated = moved.replace("zones = 3,", f"zones = 3, cpu = {toml(times)},")
     assert review(base, stated)["passed"]
     [problem] = review(base, stated.replace("read_fraction = 0.7", "read_fraction = 0.1"))["problems"]
-    assert "moves by more than 5%" in problem
+    assert "shifts by more than 5%" in problem
 
 
 def test_cpu_times_below_the_reading_do_not_pay_for_a_smaller_cluster(review):
@@ -164,7 +164,7 @@ def test_first_cpu_times_do_not_hide_another_mix(review):
     assert fits(review(base, stated))
     changed = stated.replace("0.95", "0.3")
     [problem] = review(base, changed)["problems"]
-    assert "moves by more than 5%" in problem
+    assert "shifts by more than 5%" in problem
     assert not review(base, changed.replace('"50%"', '"50%", workload.read_fraction = 0.95'))["holds"]
 
 
