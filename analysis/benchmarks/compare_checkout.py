@@ -242,7 +242,7 @@ def write_plans(folder: Path) -> None:
         "import pathlib, sys; sys.path.append(sys.argv[1]); from typical_plans import write_typical_plan;"
         f"print(write_typical_plan({SLOW_RANDOM_PLAN}, pathlib.Path(sys.argv[2])), end='')"
     )
-    generators = ROOT / "tests" / "invariants"
+    generators = ROOT / "tests" / "invariants" / "tools"
     shutil.move(output_of(start(ROOT, "-c", code, str(generators), str(folder))), folder / "tokens.toml")
 
 

@@ -2,7 +2,7 @@
 
 from generated import DOCS, with_parts
 
-from scalemodel.plan.values.guesses import GUESSES
+from scalemodel.plan.cluster_model.guesses import GUESSES
 
 PAGE = DOCS / "reference" / "verdicts.md"
 

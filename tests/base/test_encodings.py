@@ -13,7 +13,7 @@ from scalemodel.errors import InputError
 from scalemodel.plan import read_plan
 from scalemodel.plan.history.readers import series_in
 from scalemodel.plan.infrastructure.documents import read_documents
-from scalemodel.plan.values.price_list import machines
+from scalemodel.plan.machines.price_list import machines
 from scalemodel.workload import Trace
 
 ADVICE = 'is not UTF-8: save the file as UTF-8 .in Excel, as "CSV UTF-8"'

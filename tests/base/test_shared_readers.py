@@ -14,7 +14,7 @@ from scalemodel.errors import InputError
 from scalemodel.measured.files import File
 from scalemodel.measured.tables import read_csv
 from scalemodel.plan.history.readers import series_in
-from scalemodel.plan.values.price_list import machines
+from scalemodel.plan.machines.price_list import machines
 from scalemodel.workload import Trace
 
 DAY = 86_400

@@ -24,7 +24,7 @@ from scalemodel.measured.benchmark.address import parse_address
 from scalemodel.measured.benchmark.process_time import family_cpu_seconds, read_local
 from scalemodel.measured.benchmark.server import Deadline, Load
 from scalemodel.plan import read_plan
-from scalemodel.plan.values.quantity import quantity
+from scalemodel.plan.quantity import quantity
 
 PASSWORD = "s3/cr@t-word"
 ENCODED = quote(PASSWORD, safe="")

@@ -9,7 +9,7 @@ import sys
 from functools import wraps
 from importlib.machinery import PathFinder
 
-FORMATTERS = {"scalemodel.charts": "_cell_text", "scalemodel.plan.questions.tables": "_cell"}
+FORMATTERS = {"scalemodel.charts": "_cell_text", "scalemodel.plan.questions.answer.tables": "_cell"}
 """The function of each module that turns the value of a cell into its text."""
 
 

@@ -35,7 +35,9 @@ def test_the_work_of_commands_has_not_moved(commands):
         for unit, stored in STORED[command].items()
         if has_moved(counted[command][unit], stored)
     ]
-    assert not moved, "\n".join([*moved, "If intended, run tests/invariants/count_work.py and commit the reason."])
+    assert not moved, "\n".join(
+        [*moved, "If intended, run tests/invariants/tools/count_work.py and commit the reason."]
+    )
 
 
 def test_every_unit_is_counted_by_some_command():

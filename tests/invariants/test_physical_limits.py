@@ -13,7 +13,7 @@ import scalemodel
 from scalemodel.plan import Plan, optimize
 from scalemodel.plan.search.designs.machine_search import optimize_machines
 
-with (Path(scalemodel.__file__).parent / "plan" / "values" / "catalogue.csv").open(
+with (Path(scalemodel.__file__).parent / "plan" / "machines" / "catalogue.csv").open(
     newline="", encoding="utf-8"
 ) as lines:
     MACHINES = {row["machine"]: row for row in csv.DictReader(lines)}

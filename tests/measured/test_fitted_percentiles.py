@@ -14,7 +14,7 @@ from scalemodel.cli import main
 from scalemodel.measured import MeasuredLoad, Measurement, read
 from scalemodel.measured.formats import READERS
 from scalemodel.plan import Plan, fit_system, read_plan
-from scalemodel.plan.questions.fitted_percentiles import plan_percentiles
+from scalemodel.plan.questions.load_tests.fitted_percentiles import plan_percentiles
 from scalemodel.services.state import SystemState
 
 WITHOUT_LOAD_OR_LATENCY = {"hgrm", "openmetrics", "prometheus", "redis-monitor"}

@@ -18,7 +18,7 @@ from scalemodel.measured import MeasuredLoad, Measurement, read, together
 from scalemodel.measured.file_sets import read_files
 from scalemodel.measured.formats import READERS
 from scalemodel.plan import fit_plan
-from scalemodel.plan.questions.fitted_percentiles import plan_percentiles
+from scalemodel.plan.questions.load_tests.fitted_percentiles import plan_percentiles
 
 START = 1_800_000_000
 

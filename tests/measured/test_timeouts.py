@@ -9,7 +9,7 @@ from paths import GOLDEN
 from scalemodel.measured import Measurement, read
 from scalemodel.measured.timeouts import with_timeouts
 from scalemodel.plan import fit_plan
-from scalemodel.plan.questions.fitted_percentiles import plan_percentiles
+from scalemodel.plan.questions.load_tests.fitted_percentiles import plan_percentiles
 
 NUMBERS = np.arange(4000)
 QUICK = (50 + NUMBERS * 37 % 101 % 100) / 1000

@@ -16,10 +16,10 @@ from notebook_marks import FOLLOW_THE_READER, MARKS, Mark
 from paths import ROOT, TEST_PLANS
 
 from scalemodel import charts
+from scalemodel._sweeps.pickled import OfOneRelease
 from scalemodel.display import Answer
 from scalemodel.plan import read_plan
 from scalemodel.plan.questions import QUESTIONS, Result
-from scalemodel.plan.values.pickled import OfOneRelease
 
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 PLANNERS = [path for path in NOTEBOOKS if path.name[0] not in "89"]

@@ -6,7 +6,7 @@ import pytest
 
 from scalemodel import Plan
 from scalemodel.errors import InputError
-from scalemodel.plan.search.sweeps.sensitivity import tornado_of
+from scalemodel.plan.search.sensitivity.sensitivity import tornado_of
 
 SIZE = {"nodes": 9, "machine": "i4i.2xlarge"}
 DAYS = pd.date_range("2025-11-10", "2027-01-03")

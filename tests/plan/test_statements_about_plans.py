@@ -8,9 +8,9 @@ import pytest
 from click.testing import CliRunner
 
 from scalemodel import Plan, read_plan
+from scalemodel._sweeps import pickled
 from scalemodel.cli.targets import check
 from scalemodel.errors import InputError
-from scalemodel.plan.values import pickled
 
 SESSIONS = """\
 system = "elasticache"

@@ -11,7 +11,7 @@ from shared_plans import evaluation_of, shared_plan
 
 from scalemodel.plan import Plan
 from scalemodel.plan.questions import QUESTIONS
-from scalemodel.plan.questions.figure import Figure
+from scalemodel.plan.questions.answer.figure import Figure
 
 SCANS = TEST_PLANS / "scans.toml"
 NOTEBOOKS = ROOT / "notebooks"

@@ -18,8 +18,8 @@ from scalemodel.plan.file.tables.amounts import KEY_AMOUNTS
 from scalemodel.plan.file.tables.cluster import PlacementTable
 from scalemodel.plan.file.tables.components import CallTable, ScaleTable
 from scalemodel.plan.file.tables.latency import DISTRIBUTIONS, DistributionTable
+from scalemodel.plan.file.tables.names import KEY_ALIASES, TABLE_ALIASES, canonical_key
 from scalemodel.plan.file.tables.system_tables import SystemTables
-from scalemodel.plan.values.names import KEY_ALIASES, TABLE_ALIASES, canonical_key
 from scalemodel.stores import QUEUES, all_stores
 
 

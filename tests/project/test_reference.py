@@ -15,7 +15,7 @@ import pytest
 from paths import ROOT
 from reference_entries import described_names, entries_of, function_of, members_of, public_names, sections_of
 
-from scalemodel.plan.values.pickled import OfOneRelease
+from scalemodel._sweeps.pickled import OfOneRelease
 
 COMPLETE = ("placement", "latency", "replication", "quorum", "cache", "availability", "plan")
 

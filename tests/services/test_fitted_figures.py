@@ -7,7 +7,7 @@ import pytest
 
 from scalemodel.measured.call_graph import CallGraph, Visit
 from scalemodel.plan.fitting.system import FittedSystem, _endpoint_medians
-from scalemodel.plan.values.quantity import quantity
+from scalemodel.plan.quantity import quantity
 
 
 def visits(component, milliseconds, steps=(), operation="GET /"):

@@ -6,7 +6,7 @@ from verdicts import advised_change, causes, failure
 from wording import starts_with
 
 from scalemodel.plan import Plan
-from scalemodel.plan.questions.tables import in_words
+from scalemodel.plan.questions.answer.tables import in_words
 
 
 def shop(risks=None, **store):

@@ -7,7 +7,7 @@ from scalemodel import Plan
 from scalemodel.cluster.traffic import crossed
 from scalemodel.errors import InputError
 from scalemodel.plan.cluster_model.design.reads import replicas_read
-from scalemodel.plan.values.names import system_name
+from scalemodel.plan.file.tables.names import system_name
 from scalemodel.stores import find_store, store_of
 
 TWO_REGIONS = {"cluster.regions": ["us-east-1", "us-west-2"], "placement.replicas": 6, "consistency": "LOCAL_QUORUM"}

@@ -7,8 +7,8 @@ from asked import plan
 
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.state.connection_load import limit_of
-from scalemodel.plan.values.managed_machines import offering_of, system_machine
-from scalemodel.plan.values.names import store_name
+from scalemodel.plan.file.tables.names import store_name
+from scalemodel.plan.machines.managed_machines import offering_of, system_machine
 from scalemodel.stores import STORES, all_stores, store_of
 from scalemodel.stores.connection_limits import DefaultLimit
 from scalemodel.stores.machine_classes import Family, MachineClasses

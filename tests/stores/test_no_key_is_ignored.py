@@ -9,7 +9,7 @@ from write_keys import NEUTRAL_OPTIONS, READERS
 from scalemodel.placement.schemes import SCHEMES, scheme_options
 from scalemodel.plan import Plan, export
 from scalemodel.plan.file import PlanTables, models_in
-from scalemodel.plan.values.names import canonical_key
+from scalemodel.plan.file.tables.names import canonical_key
 
 SMALL = {
     "workload.rate": 1000,

@@ -117,9 +117,9 @@ def former_keys_in(path):
 
 
 def test_only_the_compatibility_tests_use_former_keys():
-    assert {"[promises]", 'survive = "'} <= set(former_keys_in(ROOT / "tests/compatibility/test_former_keys.py"))
+    assert {"[promises]", 'survive = "'} <= set(former_keys_in(ROOT / "tests/stored/test_former_keys.py"))
     paths = [*ROOT.glob("tests/**/*.py"), *ROOT.glob("tests/**/*.toml"), *ROOT.glob("analysis/lab/*.py")]
-    paths = [path for path in paths if not {"compatibility", "style"} & set(path.relative_to(ROOT).parts)]
+    paths = [path for path in paths if not {"stored", "style"} & set(path.relative_to(ROOT).parts)]
     assert {path: keys for path in paths if (keys := former_keys_in(path))} == {}
 
 
@@ -130,5 +130,5 @@ def test_each_public_package_has_a_folder_of_tests():
 
 
 def test_no_record_of_a_release_or_of_a_server_is_a_snapshot():
-    paths = [*ROOT.glob("tests/compatibility/*.py"), *ROOT.glob("tests/lab/*.py")]
+    paths = [*ROOT.glob("tests/stored/*.py"), *ROOT.glob("tests/lab/*.py")]
     assert [path for path in paths if "inline_snapshot" in path.read_text(encoding="utf-8")] == []

@@ -92,7 +92,7 @@ def samples(folder):
     """Copy the plans and sample files to a folder, and return each with its reader."""
     for name in ("data", "notebooks", "tests/golden/measured", "tests/data/corpus"):
         shutil.copytree(ROOT / name, folder / Path(name).name, ignore=shutil.ignore_patterns("*.ipynb", "*.parquet"))
-    shutil.unpack_archive(ROOT / "tests/compatibility/d38f9f88/files.zip", folder / "d38f9f88")
+    shutil.unpack_archive(ROOT / "tests/stored/d38f9f88/files.zip", folder / "d38f9f88")
     patterns_by_reader = {
         read_plan: ["**/*.toml"],
         measured.read: ["measured/*"],

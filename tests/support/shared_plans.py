@@ -8,7 +8,7 @@ from functools import cache
 import pytest
 
 from scalemodel.plan import read_plan
-from scalemodel.plan.questions.subject_search import shared_evaluation
+from scalemodel.plan.questions.answer.subject_search import shared_evaluation
 
 KINDS = ("dynamodb", "postgresql", "cassandra", "redis", "kafka", "etcd", "elasticsearch", "rds", "system")
 """Serverless, with a primary, without a leader, in memory, a log, for coordination, an index, managed, and a system."""

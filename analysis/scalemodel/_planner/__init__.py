@@ -20,5 +20,5 @@ These things keep searches fast:
   cached by value. A group with users is first checked as if they never waited, which is a cheap upper bound.
 - The work of a node does not depend on its machine, so one calculation per layout and size gives a lower bound on the
   cost of every machine. Designs are checked from the lowest bound up, until none can beat the best. `python
-  tests/invariants/screened_searches.py` compares it with sizing every design.
+  tests/invariants/tools/screened_searches.py` compares it with sizing every design.
 """

@@ -33,7 +33,7 @@ class _Number(click.ParamType):
         try:
             return self._number_type(value)
         except ValueError:
-            from ..plan.values.quantity import quantity  # imported lazily, because most numbers are plain
+            from ..plan.quantity import quantity  # imported lazily, because most numbers are plain
 
             try:
                 number = quantity(value, "count" if self._number_type is int else "share", "it")

@@ -12,7 +12,7 @@ from .base import command
 from .output import echo
 
 if TYPE_CHECKING:
-    from ..plan.values.catalogue import MachineType, Pricing
+    from ..plan.machines.catalogue import MachineType, Pricing
 
 LEGEND = (
     'RAM is usable memory. Disk is local storage, or "-" if there is none.\n'
@@ -50,9 +50,9 @@ def machines(
     """
     from ..plan.cluster_model.design.machine_choice import objection_to
     from ..plan.file.tables.amounts import KEY_AMOUNTS
+    from ..plan.file.tables.names import system_name
     from ..plan.file.tables.values import KEY_PLACEHOLDER
-    from ..plan.values.managed_machines import matching_machines, system_machines, with_engine
-    from ..plan.values.names import system_name
+    from ..plan.machines.managed_machines import matching_machines, system_machines, with_engine
 
     system = with_engine(system_name(system), system) if system else ""
     catalogue = system_machines(system)

@@ -63,18 +63,18 @@ if TYPE_CHECKING:
     from .parameters import with_parameters as with_parameters
     from .plan import Plan as Plan
     from .plan import read_plan as read_plan
+    from .quantity import Quantiles as Quantiles
     from .report.sliders import interactive as interactive
     from .search.comparison.comparing import compare as compare
     from .search.designs.designs import Designs as Designs
     from .search.designs.exploration import explore as explore
     from .search.designs.optimum import optimize as optimize
     from .search.designs.pareto_front import pareto as pareto
-    from .search.sweeps.robust import optimize_robust as optimize_robust
-    from .search.sweeps.sensitivity import Tornado as Tornado
-    from .search.sweeps.sensitivity import sensitivity as sensitivity
-    from .search.sweeps.utilisation_limit import Fullness as Fullness
-    from .search.sweeps.utilisation_limit import max_utilisation as max_utilisation
+    from .search.designs.robust import optimize_robust as optimize_robust
+    from .search.sensitivity.sensitivity import Tornado as Tornado
+    from .search.sensitivity.sensitivity import sensitivity as sensitivity
+    from .search.sensitivity.utilisation_limit import Fullness as Fullness
+    from .search.sensitivity.utilisation_limit import max_utilisation as max_utilisation
     from .system_plan import SystemPlan as SystemPlan
-    from .values.quantity import Quantiles as Quantiles
 
 import_on_use(__name__)

@@ -12,8 +12,8 @@ from ..units import KiB
 from ..workload import ObjectSize
 from ..workload.traced import Traced
 from .cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
+from .quantity import quantity
 from .questions.cache_size import CacheSize
-from .values.quantity import quantity
 
 if TYPE_CHECKING:
     from ..cache import MissRatioCurve, Trace

@@ -8,7 +8,7 @@ from ..errors import InputError
 from .base_plan import BasePlan
 from .file.tables.observed import MEASUREMENTS
 from .plan import Plan
-from .values.quantity import quantity
+from .quantity import quantity
 
 P = TypeVar("P", bound=BasePlan)
 

@@ -3,7 +3,7 @@
 from pydantic import BaseModel
 
 from scalemodel.plan.file import PlanTables, models_in
-from scalemodel.plan.values.names import KEY_ALIASES, TABLE_ALIASES
+from scalemodel.plan.file.tables.names import KEY_ALIASES, TABLE_ALIASES
 from scalemodel.stores import STORES
 
 from .cells import code_list, default_text

@@ -14,10 +14,10 @@ from pathlib import Path
 from typing import Any
 
 import scalemodel
+from scalemodel._sweeps.pickled import OfOneRelease
 from scalemodel.display import Shown
 from scalemodel.plan import Evaluation, Plan, SystemPlan
 from scalemodel.plan.questions import QUESTIONS
-from scalemodel.plan.values.pickled import OfOneRelease
 
 from .pages import toctree, write
 

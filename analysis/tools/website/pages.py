@@ -25,7 +25,7 @@ OUTSIDE_DOCS = (
     "analysis/tools/README.md",
     "notebooks/README.md",
     "tests/README.md",
-    "tests/compatibility/README.md",
+    "tests/stored/README.md",
 )
 """Pages that stay beside their subject in the repository."""
 

@@ -17,7 +17,7 @@ from scalemodel.latency import Constant, Exponential, LogNormal
 from scalemodel.measured import Measurement
 from scalemodel.plan import Model, Plan, fit_plan
 from scalemodel.plan.evaluation.estimates.estimates import TriedDesign
-from scalemodel.plan.search.sweeps.sensitivity_inputs import cluster_inputs
+from scalemodel.plan.search.sensitivity.sensitivity_inputs import cluster_inputs
 
 STORES = st.sampled_from(["cassandra", "postgresql", "mongodb", "cockroachdb", "redis", "etcd", "custom"])
 IDLE = {"p50": 0.002, "p99": 0.008}

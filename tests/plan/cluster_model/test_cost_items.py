@@ -8,8 +8,8 @@ from round_plans import CACHE, SECONDS_PER_YEAR, TWO_REGIONS, round_cluster, rou
 from scalemodel.plan import Model
 from scalemodel.plan.cluster_model.moves.moves import with_node
 from scalemodel.plan.cluster_model.state.costs import currency_of, volume_performance
-from scalemodel.plan.values.catalogue import built_in
-from scalemodel.plan.values.price_list import machines
+from scalemodel.plan.machines.catalogue import built_in
+from scalemodel.plan.machines.price_list import machines
 from scalemodel.units import GiB, MiB
 
 VOLUMES = {"machine": "m6i.4xlarge", "memory": "50 GB"}

@@ -10,7 +10,7 @@ from scalemodel._planner.checks import is_percentile
 from scalemodel.errors import InputError
 from scalemodel.latency import Exponential
 from scalemodel.plan import Plan, export
-from scalemodel.plan.questions.used_defaults import concerns
+from scalemodel.plan.questions.answer.used_defaults import concerns
 from scalemodel.plan.review.targets import _limit_text
 
 NAMES = [f"{side}_p{percent}" for side in ("read", "write") for percent in (90, 95)]

@@ -12,7 +12,7 @@ import pytest
 from paths import DATA, ROOT
 
 from scalemodel.plan import Model, Plan
-from scalemodel.plan.questions.fitted_contention import MeasuredCurve, best_contention
+from scalemodel.plan.questions.load_tests.fitted_contention import MeasuredCurve, best_contention
 
 STEPS = pd.read_csv(DATA / "published_latency_curves.csv")
 STEPS["project"] = STEPS["source"].str.split("/").str[3]

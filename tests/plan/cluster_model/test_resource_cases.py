@@ -10,8 +10,8 @@ from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, explore, optimize
+from scalemodel.plan.machines.catalogue import machine_types
 from scalemodel.plan.search.designs.machine_search import optimize_machines
-from scalemodel.plan.values.catalogue import machine_types
 from scalemodel.units import GiB
 
 

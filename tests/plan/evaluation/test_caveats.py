@@ -13,7 +13,7 @@ from scalemodel.plan import Plan, compare, evaluate, read_plan
 from scalemodel.plan.evaluation.decision import Decision
 from scalemodel.plan.evaluation.evaluate import caveats_of
 from scalemodel.plan.questions import QUESTIONS
-from scalemodel.plan.values.note import Note, not_covered
+from scalemodel.plan.wording.note import Note, not_covered
 
 CLUSTER = """
 system = "cassandra"

@@ -12,7 +12,7 @@ import yaml
 from live_server import serving
 
 from scalemodel.plan import Metrics, Plan, export
-from scalemodel.plan.questions import load_profile
+from scalemodel.plan.questions.load_tests import load_profile
 
 WEB = {"web": {"nodes": 3, "capacity": 100, "latency": "5 ms"}}
 SHOP = Plan.of(

@@ -10,8 +10,8 @@ from wording import says
 
 from scalemodel.plan import Plan, interactive, read_plan
 from scalemodel.plan.file.inputs.defaults import fill_in, machines
+from scalemodel.plan.machines.price_list import BUILT_IN_LIST
 from scalemodel.plan.report.page import page
-from scalemodel.plan.values.price_list import BUILT_IN_LIST
 from scalemodel.stores import STORES
 from scalemodel.workload import Zipf
 

@@ -12,8 +12,8 @@ from wording import says
 from scalemodel.cli import balance, main
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.file.tables.amounts import argument
-from scalemodel.plan.values.names import store_name
-from scalemodel.plan.values.quantity import quantity
+from scalemodel.plan.file.tables.names import store_name
+from scalemodel.plan.quantity import quantity
 from scalemodel.stores import STORES
 from scalemodel.units import days, years
 

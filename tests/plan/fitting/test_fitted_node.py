@@ -8,11 +8,15 @@ import pytest
 from scalemodel.measured import Measurement
 from scalemodel.measured.load import Estimate
 from scalemodel.plan import Plan, fit_plan
-from scalemodel.plan.questions.fitted_contention import MeasuredCurve
-from scalemodel.plan.questions.fitted_percentiles import confidence_interval, percentile_range, plan_percentiles
-from scalemodel.plan.questions.load_profile import LoadCourse
 from scalemodel.plan.questions.load_tests import LoadTests
-from scalemodel.plan.questions.measured_node import FittedValue, zipf_exponent
+from scalemodel.plan.questions.load_tests.fitted_contention import MeasuredCurve
+from scalemodel.plan.questions.load_tests.fitted_percentiles import (
+    confidence_interval,
+    percentile_range,
+    plan_percentiles,
+)
+from scalemodel.plan.questions.load_tests.load_profile import LoadCourse
+from scalemodel.plan.questions.load_tests.measured_node import FittedValue, zipf_exponent
 from scalemodel.workload import Trace, Zipf
 
 

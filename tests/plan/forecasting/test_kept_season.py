@@ -9,7 +9,7 @@ import pytest
 from even_plans import PER_NODE, simple
 
 from scalemodel import Plan, read_plan
-from scalemodel.plan.search.sweeps.varied_history import with_forecast_of
+from scalemodel.plan.search.sensitivity.varied_history import with_forecast_of
 
 DAYS_PER_YEAR = 365.25
 

@@ -21,7 +21,7 @@ from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.measured import PrometheusServer
 from scalemodel.plan import Metrics, Plan, export, observe, read_plan
-from scalemodel.plan.values.quantity import quantity
+from scalemodel.plan.quantity import quantity
 from scalemodel.stores.resources import NETWORK_EFFICIENCY
 
 JOBS = [cluster.__name__ for cluster in CLUSTERS]

@@ -13,7 +13,7 @@ from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.moves.plan_keys import design_keys
 from scalemodel.plan.cluster_model.state.consistency import consistencies, waits_of
 from scalemodel.plan.questions import QUESTIONS
-from scalemodel.plan.questions.subject_search import suggested_fix
+from scalemodel.plan.questions.answer.subject_search import suggested_fix
 
 TWO_REGIONS = """
 system = "cassandra"

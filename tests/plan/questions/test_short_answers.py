@@ -10,7 +10,7 @@ from shared_plans import shared_plan
 from wording import says
 
 from scalemodel.plan import Plan
-from scalemodel.plan.values.shape import Detail, Essential, brief, key_findings, paragraph
+from scalemodel.plan.wording.shape import Detail, Essential, brief, key_findings, paragraph
 
 DEFAULT_CPU = ROOT / "notebooks" / "launch.toml"
 

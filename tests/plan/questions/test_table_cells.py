@@ -5,7 +5,7 @@ import math
 import pandas as pd
 import pytest
 
-from scalemodel.plan.questions.tables import in_words
+from scalemodel.plan.questions.answer.tables import in_words
 
 
 @pytest.mark.parametrize("column", ["lag_seconds", "read_p99_ms", "busiest_percent"])

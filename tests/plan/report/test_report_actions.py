@@ -16,7 +16,7 @@ from scalemodel.plan.report.first_page import MAX_ACTIONS, fit_to_sheet, summary
 from scalemodel.plan.report.page import page
 from scalemodel.plan.report.plan_keys import names_key
 from scalemodel.plan.report.sections import Status, question_section, with_keys_moved
-from scalemodel.plan.values.note import Note
+from scalemodel.plan.wording.note import Note
 
 SYSTEMS = ROOT / "data" / "systems"
 

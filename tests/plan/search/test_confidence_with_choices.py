@@ -9,8 +9,8 @@ from functools import cache
 import pytest
 
 from scalemodel.plan import Designs, Plan
+from scalemodel.plan.search.designs import robust
 from scalemodel.plan.search.designs.cluster_search import MAX_DESIGNS
-from scalemodel.plan.search.sweeps import robust
 
 CAPACITY = 1000
 NODE_PRICE = 100

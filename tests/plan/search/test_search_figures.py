@@ -12,8 +12,8 @@ from scalemodel.plan import Plan, optimize_robust, sensitivity
 from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios
 from scalemodel.plan.search.designs.machine_search import optimize_machines
 from scalemodel.plan.search.designs.pareto_front import Candidate, non_dominated
-from scalemodel.plan.search.sweeps.scenario_sizes import ScenarioSizes
-from scalemodel.plan.search.sweeps.sensitivity_inputs import SystemVariations, cluster_inputs, display_value
+from scalemodel.plan.search.designs.scenario_sizes import ScenarioSizes
+from scalemodel.plan.search.sensitivity.sensitivity_inputs import SystemVariations, cluster_inputs, display_value
 
 UNCERTAIN_RATE = {"p5": 2500, "p50": 5000, "p95": 10_000}
 

@@ -2,7 +2,7 @@
 
 from ..._base.lazy import pd
 from ..._planner.checks import Check
-from ..values.text import counted
+from ..wording.text import counted
 
 COLUMNS = ["component", "target", "situation", "value", "limit", "met"]
 

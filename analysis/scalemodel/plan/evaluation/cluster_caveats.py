@@ -12,7 +12,7 @@ from ..cluster_model.wording.machine_wording import machine_warnings, node_price
 from ..cluster_model.wording.notes import hit_ratio_note, trace_note, unchecked_note
 from ..file.inputs.defaults import Assumption, assumed_price
 from ..file.tables.trace import reading_notes
-from ..values.note import Note, as_notes, assumed
+from ..wording.note import Note, as_notes, assumed
 from .caveats import Caveats
 
 

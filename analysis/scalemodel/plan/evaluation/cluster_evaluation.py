@@ -29,9 +29,9 @@ from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
 from ..file.inputs.defaults import Assumption
 from ..file.tables.timeline import Timeline
-from ..values.note import WARNING_KINDS, Note, notes_behind, of_kind, texts_of
-from ..values.quantity import Quantiles
-from ..values.text import counted, joined
+from ..quantity import Quantiles
+from ..wording.note import WARNING_KINDS, Note, notes_behind, of_kind, texts_of
+from ..wording.text import counted, joined
 from .caveats import Caveats
 from .cluster_caveats import ClusterCaveats
 from .cluster_decision import ClusterDecision

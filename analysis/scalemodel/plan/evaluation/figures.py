@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from ..cluster_model.state.bill import STATED_PRICE, price_basis
 from ..cluster_model.state.costs import billed_by_units, billed_on_demand, currency_of
 from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK
-from ..values.text import money, per_year
+from ..wording.text import money, per_year
 from .cluster_evaluation import Evaluation
 
 NO_CURRENCY = "per year"

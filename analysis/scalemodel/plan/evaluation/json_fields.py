@@ -5,7 +5,7 @@ from typing import Any
 
 from ..._planner.checks import Check
 from ..._planner.fix import Fix
-from ..values.tradeoffs import tradeoffs
+from ..wording.tradeoffs import tradeoffs
 from .decision import Decision
 
 EVALUATE_FIELDS = {"target": "promise", "situation": "situation", "limit": "asked", "value": "got", "met": "kept"}

@@ -8,7 +8,7 @@ from ...display import format_share
 from ..cluster_model.wording.calibration_notes import calibrated_cluster
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..forecasting.wording import summary
-from ..values.text import joined
+from ..wording.text import joined
 from .cluster_evaluation import Evaluation
 from .display.wording import fix_paragraphs, horizon_text
 from .scenario_decision import ScenarioDecision

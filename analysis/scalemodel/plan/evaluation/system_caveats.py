@@ -6,7 +6,7 @@ from ..system_model.connection_wording import connection_doubts, unknown_limits_
 from ..system_model.model import SystemModel
 from ..system_model.notes import price_notes_of
 from ..system_model.polling import assumed_polling
-from ..values.note import Note, as_notes
+from ..wording.note import Note, as_notes
 from .caveats import Caveats
 
 

@@ -30,8 +30,8 @@ from ..system_model.model import SystemModel
 from ..system_model.notes import resources_of, storage_checks
 from ..system_model.sizes import changed_sizes
 from ..system_model.wording import SystemWording
-from ..values.note import WARNING_KINDS, Note, as_notes, notes_behind, of_kind, texts_of
-from ..values.text import counted, joined, listed
+from ..wording.note import WARNING_KINDS, Note, as_notes, notes_behind, of_kind, texts_of
+from ..wording.text import counted, joined, listed
 from .caveats import Caveats
 from .decision import Decision
 from .display.call_graph import draw

@@ -8,7 +8,7 @@ from ..._io.toml import toml
 from ..._planner.checks import Check
 from ..forecasting.step_wording import left_out, shown_step_columns, summary_steps
 from ..forecasting.wording import deciding_spikes, short_trend, summary
-from ..values.text import joined
+from ..wording.text import joined
 from .decision import Decision
 from .display import wording
 from .display.summary_wording import outcome_clauses

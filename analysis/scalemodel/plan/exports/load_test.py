@@ -8,7 +8,7 @@ import numpy as np
 
 from ..._io.toml import quoted
 from ...workload import Uniform, Workload
-from ..questions.load_profile import LoadCourse
+from ..questions.load_tests.load_profile import LoadCourse
 from .escaping import jmeter_name
 
 DEFAULT_OBJECTS = 1_000_000

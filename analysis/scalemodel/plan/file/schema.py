@@ -12,9 +12,9 @@ from operator import or_
 from pathlib import Path
 from typing import Any
 
-from ..values.names import KEY_ALIASES, TABLE_ALIASES, canonical_key
 from .descriptions.system_defaults import CALLER_KEYS
 from .tables.cluster_tables import PlanTables
+from .tables.names import KEY_ALIASES, TABLE_ALIASES, canonical_key
 from .tables.system_tables import SystemTables
 
 SCHEMA = Path(__file__).parent.with_name("plan.schema.json")

@@ -5,8 +5,8 @@ from ...measured import Measurement
 from ...measured.load import MeasuredLoad
 from ...workload import Trace
 from ..plan import Plan
-from ..questions.fitted_popularity import zipf_exponent
-from ..questions.measured_node import FittedNode
+from ..questions.load_tests.fitted_popularity import zipf_exponent
+from ..questions.load_tests.measured_node import FittedNode
 
 
 class Fitted(FittedNode):

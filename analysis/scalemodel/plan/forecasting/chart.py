@@ -11,7 +11,7 @@ from ..._planner.headroom import headroom
 from ...display import PALETTE, axes, format_count, plot_text, style
 from ..history.months import MONTH_NAMES
 from ..history.trend import Trend
-from ..values.text import counted
+from ..wording.text import counted
 from .demand import DATA, FIRST_EVENT, PEAK, RETAINED
 from .outlook import Outlook
 from .schedule import UNLIMITED, Size

@@ -14,7 +14,7 @@ from ...units import years
 from ..file.tables.timeline import Timeline
 from ..history.months import month_of
 from ..history.trend import PATHS
-from ..values.quantity import Quantiles
+from ..quantity import Quantiles
 from .calendar import Calendar
 
 PEAK = 0

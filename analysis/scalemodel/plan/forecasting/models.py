@@ -23,7 +23,7 @@ from ..cluster_model.state.split_partitions import split_further
 from ..cluster_model.state.state import Model
 from ..cluster_model.wording.transient_warnings import rebuild_clause
 from ..cluster_model.wording.wording import ClusterWording
-from ..values.text import joined
+from ..wording.text import joined
 
 DATA_METRICS = ("disk", "quota")
 """The targets that depend on the stored data, and not on the load."""

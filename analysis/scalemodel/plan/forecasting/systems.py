@@ -18,7 +18,7 @@ from ..system_model.model import SystemModel
 from ..system_model.sizes import changed_sizes, with_sizes
 from ..system_model.store_component import StoreRules
 from ..system_model.wording import SystemWording
-from ..values.text import joined
+from ..wording.text import joined
 from .models import Prices, can_reserve, is_measured_by_node, prices_of, scaled_workload, stated_data_text
 
 

@@ -8,7 +8,7 @@ from typing import Any, Literal, TypeVar
 
 from ..._io.toml import printable
 from ...errors import InputError
-from ..values.text import listed
+from ..wording.text import listed
 
 MAX_NAMES_LISTED = 8
 

@@ -8,7 +8,7 @@ from ...measured import CpuFit, PrometheusServer
 from ...measured.cpu_regression import fit_cores
 from ...measured.cpu_samples import Sources, query_cpu_samples
 from ...stores import STORES
-from ..values.names import system_name
+from ..file.tables.names import system_name
 from .clusters import refuse_several_clusters
 from .discovery import coverage_of, find_nodes, no_exporter_text
 from .metrics import Metrics

@@ -23,7 +23,7 @@ from ..cluster_model.state.resources import NETWORK_OUT
 from ..cluster_model.state.state import Model, State
 from ..file.descriptions.plan_type import cluster_plan
 from ..plan import Plan
-from ..questions.table_layout import wrap_text
+from ..questions.answer.table_layout import wrap_text
 from .clusters import refuse_several_clusters
 from .discovery import MIN_WINDOWS, coverage_of, find_nodes, no_exporter_text
 from .metrics import LOAD_TOLERANCE, NATIVE, NO_EXPORTER, Metrics

@@ -5,7 +5,7 @@ from decimal import Decimal
 
 from ...stores import STORES
 from ...stores.exporter import LatencyHistogram
-from ..values.selector import MATCHER
+from ..file.tables.selector import MATCHER
 
 _UNIT_BY_SUFFIX = {
     **dict.fromkeys(("ms", "msec", "millis", "milliseconds"), 1e-3),

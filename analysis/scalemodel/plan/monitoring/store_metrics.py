@@ -8,9 +8,9 @@ from ...stores import Store, store_of
 from ...stores.exporter import CLIENT_OPERATION, LatencyHistogram
 from ..cluster_model.state.resources import usable_network
 from ..cluster_model.state.state import Model
+from ..file.tables.selector import read_selector
 from ..plan import Plan
-from ..values.selector import read_selector
-from ..values.text import joined
+from ..wording.text import joined
 from .metrics import NATIVE, NO_EXPORTER, Metrics
 from .node_queries import NodeQueries, queries_for
 from .selectors import name_of, requests_within, selected

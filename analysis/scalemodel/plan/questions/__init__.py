@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from ..._base import check as _check
 from ...errors import InputError
 from ..file.tables.amounts import BANDWIDTH, Amount
-from ..values.quantity import quantity
-from .result import Result
+from ..quantity import quantity
+from .answer.result import Result
 
 
 @dataclass(frozen=True)

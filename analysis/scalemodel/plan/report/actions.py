@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 from ..._planner.interface import Remedy, keys_of_remedies
 from ...display import format_count, format_frequency, format_time
+from ..cluster_model.guesses import GUESSES
 from ..evaluation.display.option_table import NO_OPTIONS
 from ..evaluation.display.sample_checks import sample_warnings
 from ..evaluation.display.wording import NO_CHANGE
@@ -17,8 +18,9 @@ from ..forecasting import step_wording
 from ..forecasting.data_alert import alert_order
 from ..forecasting.wording import orders
 from ..questions import Result
-from ..questions.advice import resize_clause
-from ..questions.analysis import Analysis, SubjectAnalysis
+from ..questions.answer.advice import resize_clause
+from ..questions.answer.analysis import Analysis, SubjectAnalysis
+from ..questions.answer.subject_search import holds_with
 from ..questions.cold_cache.analysis import WarmUpAnalysis
 from ..questions.data_loss.analysis import LossAnalysis
 from ..questions.failover.analysis import FailoverAnalysis
@@ -30,13 +32,11 @@ from ..questions.load_balance.analysis import BalanceAnalysis
 from ..questions.moving_data.analysis import CopyingAnalysis
 from ..questions.recovery.analysis import RecoveryAnalysis
 from ..questions.recovery.wording import no_recovery_clause
-from ..questions.subject_search import holds_with
 from ..questions.tail_latency.analysis import TailAnalysis
 from ..system_model.notes import cold_risk, retry_risk
 from ..system_model.wording import SystemWording
-from ..values.guesses import GUESSES
-from ..values.note import texts_of
-from ..values.text import joined, listed
+from ..wording.note import texts_of
+from ..wording.text import joined, listed
 from .plan_keys import names_key
 
 SEE_APPENDIX = "The appendix has the details."

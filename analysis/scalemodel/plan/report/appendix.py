@@ -10,9 +10,9 @@ from ..evaluation.display.wording import context_text, keys_sentence, without_co
 from ..evaluation.verdict import Verdict
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..file.inputs.editing import BaseDescription
-from ..search.sweeps.sensitivity import tornado_of
-from ..values.note import texts_of
-from ..values.text import joined, money
+from ..search.sensitivity.sensitivity import tornado_of
+from ..wording.note import texts_of
+from ..wording.text import joined, money
 from .plan_keys import with_keys
 
 if TYPE_CHECKING:

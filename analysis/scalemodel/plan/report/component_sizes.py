@@ -7,7 +7,7 @@ from ..cluster_model.state.bill import Bill
 from ..forecasting.outlook import Outlook
 from ..forecasting.projection import DEFAULT_MONTHS
 from ..forecasting.schedule import Size
-from ..values.text import joined, money
+from ..wording.text import joined, money
 
 
 def component_columns(outlook: Outlook) -> dict[str, list[str]]:

@@ -20,8 +20,8 @@ from ..forecasting.outlook import Outlook
 from ..forecasting.projection import DEFAULT_MONTHS
 from ..history import notes as history
 from ..history.trend import backtest
-from ..values.note import WARNING_KINDS, Note, as_notes, last_line, of_kind, texts_of
-from ..values.text import joined, money, per_year, sentence
+from ..wording.note import WARNING_KINDS, Note, as_notes, last_line, of_kind, texts_of
+from ..wording.text import joined, money, per_year, sentence
 from .actions import Action, recommendation
 from .component_sizes import component_columns
 from .plan_keys import names_key, without_keys

@@ -19,9 +19,9 @@ from ..file.inputs.differences import value_text
 from ..file.inputs.editing import BaseDescription
 from ..forecasting.outlook import growing
 from ..questions import QUESTIONS
-from ..questions.subject_search import shared_evaluation
-from ..values.note import texts_of
-from ..values.text import joined, listed
+from ..questions.answer.subject_search import shared_evaluation
+from ..wording.note import texts_of
+from ..wording.text import joined, listed
 from .actions import Action, Urgency, verdict_actions, with_retries_together
 from .appendix import appendix
 from .first_page import Summary, fit_to_sheet, summary

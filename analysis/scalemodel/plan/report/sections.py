@@ -11,14 +11,14 @@ from ..evaluation.display.resource_use import ResourceUse
 from ..evaluation.verdict import Verdict
 from ..file.inputs.editing import BaseDescription
 from ..questions import Question, Result
-from ..questions.advice import Reminder, horizon_clause
-from ..questions.analysis import Analysis
+from ..questions.answer.advice import Reminder, horizon_clause
+from ..questions.answer.analysis import Analysis
+from ..questions.answer.tables import displayed_columns
+from ..questions.answer.tables import in_words as table_in_words
 from ..questions.forecast import Forecast
-from ..questions.tables import displayed_columns
-from ..questions.tables import in_words as table_in_words
 from ..search.comparison.comparing import compare
-from ..values.note import summary_texts
-from ..values.text import counted, joined, listed, per_year
+from ..wording.note import summary_texts
+from ..wording.text import counted, joined, listed, per_year
 from .actions import Action, Urgency, answer_action, competes, own_change, repeats_sizing
 from .plan_keys import names_key, with_keys, without_keys
 

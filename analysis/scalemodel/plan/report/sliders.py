@@ -21,8 +21,8 @@ from ..file.descriptions.cluster_description import ClusterDescription
 from ..file.inputs.defaults import machines
 from ..file.inputs.editing import BaseDescription, number_of
 from ..forecasting.models import decimal_bytes
-from ..values.managed_machines import system_machines
-from ..values.text import per_year
+from ..machines.managed_machines import system_machines
+from ..wording.text import per_year
 
 if TYPE_CHECKING:
     import ipywidgets

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..values.text import joined, listed
+from ..wording.text import joined, listed
 from .code_review import drift_problems
 from .deleted_keys import KeyPath, deleted_keys
 from .result import UNREADABLE, Problem, ReviewPolicy

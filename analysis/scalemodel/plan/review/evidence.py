@@ -16,7 +16,7 @@ from ..evaluation.verdict_parts import breaches
 from ..file.descriptions.observed_design import value_of
 from ..file.inputs.stated_speeds import MachineChange
 from ..plan import Plan
-from ..values.text import joined, listed
+from ..wording.text import joined, listed
 from .observations import remeasured
 from .plan_review import headroom_problems, least_change_text, review_alone
 from .result import Problem, Review, ReviewPolicy

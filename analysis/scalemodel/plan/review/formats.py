@@ -17,9 +17,9 @@ from ..evaluation.estimates.estimate_wording import (
     verdict_remarks,
 )
 from ..file.inputs.differences import flattened
-from ..values.names import canonical_key
-from ..values.note import WARNING_KINDS, last_line, of_kind, texts_of
-from ..values.text import joined
+from ..file.tables.names import canonical_key
+from ..wording.note import WARNING_KINDS, last_line, of_kind, texts_of
+from ..wording.text import joined
 from .result import Review
 from .revision import path_in_repository
 

@@ -15,8 +15,8 @@ from ..evaluation.scenarios.odds import simulate_scenarios
 from ..file.descriptions.overrides import scaling_notes
 from ..file.inputs.code_wording import drift_notes
 from ..file.tables.timeline import MONTH
-from ..values.note import Note, as_notes
-from ..values.text import per_year
+from ..wording.note import Note, as_notes
+from ..wording.text import per_year
 from .code_review import drift_problems
 from .dates import date_notes
 from .result import SIZE_KEYS, Problem, Review, ReviewPolicy

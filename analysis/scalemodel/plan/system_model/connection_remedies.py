@@ -31,7 +31,7 @@ from ..cluster_model.moves.connection_remedies import (
     pooler_text,
     prefers_pooler,
 )
-from ..values.text import listed
+from ..wording.text import listed
 from .connections import limit_key, pools_to, unpooled_connections
 from .failures import request_of
 from .measurements import CONNECTIONS, TIMES, UTILISATION, MeasuredSystem

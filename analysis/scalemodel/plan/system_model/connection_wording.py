@@ -6,8 +6,8 @@ from ..._planner.situations import Situation
 from ...services.state import SystemState
 from ..cluster_model.design.connections import ConnectionUse
 from ..cluster_model.wording.connection_wording import default_sentence, limit_warnings, pool_doubts, use_clause
-from ..values.note import Note
-from ..values.text import fails, joined, listed
+from ..wording.note import Note
+from ..wording.text import fails, joined, listed
 from .connections import is_described, limit_key, observed_connections, pools_to, store_limit
 from .measurements import MeasuredSystem
 from .sizes import file_key

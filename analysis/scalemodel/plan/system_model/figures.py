@@ -12,7 +12,7 @@ from ...services.components import System
 from ...services.saturation import full_at
 from ...services.state import FULL, SystemState
 from ..cluster_model.checks.targets import MEASURES, OVERLOADED, availability_text
-from ..values.text import per_year, share_text
+from ..wording.text import per_year, share_text
 from .measurements import AVAILABILITY, LAGS, TIMES, UTILISATION, MeasuredSystem
 
 

@@ -21,8 +21,8 @@ from ..cluster_model.state.resources import DATABASE_SIZE, DISK_SPACE, MEMORY, N
 from ..cluster_model.wording.log_wording import assumed_segments, assumed_topics
 from ..cluster_model.wording.machine_wording import node_price_note
 from ..cluster_model.wording.notes import vendor_notes
-from ..values.note import Note, as_notes
-from ..values.text import joined
+from ..wording.note import Note, as_notes
+from ..wording.text import joined
 from .connections import connection_use, is_described
 from .figures import overuse_text
 from .measurements import DISK, MeasuredSystem

@@ -7,7 +7,7 @@ from ...display import format_time
 from ...services.components import Part
 from ...services.queue_rules import QueueRules
 from ...stores.kinesis import DEFAULT_POLLING_INTERVAL, Kinesis
-from ..values.note import Note, assumed
+from ..wording.note import Note, assumed
 from .measurements import LAGS, MeasuredSystem
 from .model import SystemModel
 

@@ -21,7 +21,7 @@ from ..cluster_model.moves import moves as cluster_moves
 from ..cluster_model.moves.changes import MORE_REPLICAS, OTHER_ZONES, ClassedMove, min_in_sync_move
 from ..cluster_model.moves.layouts import MAX_EXTRA_REPLICAS, MIN_REPLICAS_PER_REGION
 from ..cluster_model.moves.quota_remedies import higher_quota, raised_quotas
-from ..values.text import counted, listed
+from ..wording.text import counted, listed
 from .failures import culprits, is_about_failures, request_of
 from .measurements import AVAILABILITY, DISK, QUOTA, UTILISATION, MeasuredSystem
 from .sizes import file_key, store_key

@@ -25,8 +25,8 @@ from ..cluster_model.wording.log_wording import AFTER_RETURN, REASSIGNMENT
 from ..cluster_model.wording.machine_wording import machine_warnings
 from ..cluster_model.wording.notes import crowded_zone, vendor_limit_warnings
 from ..cluster_model.wording.transient_warnings import failback_warnings, rebuild_warnings
-from ..values.catalogue import machine_types
-from ..values.text import digits_near, fails, joined, listed
+from ..machines.catalogue import machine_types
+from ..wording.text import digits_near, fails, joined, listed
 from .connection_remedies import lacks_connections
 from .connection_wording import connection_warnings, limit_failure, pool_sentence, pool_wait_sentence
 from .failures import culprits, is_about_failures

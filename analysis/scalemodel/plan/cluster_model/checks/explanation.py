@@ -12,7 +12,7 @@ from ...._base.mapping import without_none
 from ....cluster import ClusterLatency
 from ....display import Shown, axes, format_share, html_table, plot_text, text_table
 from ....errors import InputError
-from ...values.text import joined
+from ...wording.text import joined
 from ..state.key_availability import avoidable_downtimes, with_levels_down
 from ..state.state import Model, State, timeout_share
 from .situations import ClusterSituation

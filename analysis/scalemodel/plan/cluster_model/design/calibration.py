@@ -4,12 +4,12 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Self
 
+from ...._sweeps.pickled import OfOneRelease
 from ....cache.observed_hits import ObservedHits
 from ....cluster.resources import ResourceDemand
 from ....stores.resources import NETWORK_EFFICIENCY, CpuCost
 from ....workload.model import EarlierCaches
-from ...values.catalogue import MachineType
-from ...values.pickled import OfOneRelease
+from ...machines.catalogue import MachineType
 from .machine_families import architecture_of, family_of, generation_of, is_successor
 
 if TYPE_CHECKING:

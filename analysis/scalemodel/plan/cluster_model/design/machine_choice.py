@@ -6,8 +6,8 @@ from typing import Literal
 from ....stores import store_of
 from ....stores.class_limits import is_express_broker
 from ....stores.machine_classes import MinMachine
-from ...values.catalogue import MachineType
-from ...values.managed_machines import matching_machines, short_name, system_machines
+from ...machines.catalogue import MachineType
+from ...machines.managed_machines import matching_machines, short_name, system_machines
 from .design import Design
 
 Objection = Literal["not offered", "too small", "burstable"]

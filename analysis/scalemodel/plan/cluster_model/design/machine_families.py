@@ -2,7 +2,7 @@
 
 import re
 
-from ...values.managed_machines import short_name
+from ...machines.managed_machines import short_name
 
 _SIZE_IN_NAME = re.compile(r"-\d+(?=-|$)|(?<=_[A-Z])\d+")
 """The vCPU count in a name of GCP or Azure."""

@@ -8,8 +8,8 @@ from ....stores.placing import Placing
 from ....stores.resources import WHOLE_CORE_SPEEDUP, CpuCost
 from ....stores.service_terms import VolumeThroughput
 from ....stores.systems import terms_of
-from ...values.catalogue import MachineType, Pricing
-from ...values.managed_machines import short_name
+from ...machines.catalogue import MachineType, Pricing
+from ...machines.managed_machines import short_name
 from .calibration import Calibration
 
 NODE_KEYS = ("pricing", "price", "vcpu", "disk", "memory", "network", "disk_bandwidth", "iops", "compression")

@@ -11,8 +11,8 @@ import numpy as np
 from ...._base import check as _check
 from ....errors import InputError, InputTypeError
 from ....workload import Uniform, Workload
-from ...values.catalogue import MachineType
-from ...values.managed_machines import known_machine, short_name, system_machines
+from ...machines.catalogue import MachineType
+from ...machines.managed_machines import known_machine, short_name, system_machines
 from .design import Cache, Consistency, Design, evenly
 from .machine_choice import candidate_machines, objection_to
 

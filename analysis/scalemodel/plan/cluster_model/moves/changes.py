@@ -12,7 +12,7 @@ from ....stores import store_of
 from ....stores.placing import Consistency
 from ....units import MB
 from ....workload import Workload
-from ...values.text import counted, listed
+from ...wording.text import counted, listed
 from ..design.design import Cache, Design
 from ..design.machine_families import architecture_of, family_of, is_successor
 from ..state.cache_hits import has_measured_hits, is_in_clients

@@ -27,8 +27,8 @@ from ...._planner.rule import TIE_COST_RATIO, best_of, best_tie, changes_archite
 from ...._planner.sizing import MAX_SIZES_SCANNED, resize
 from ....errors import InputError
 from ....workload import Workload
-from ...values.catalogue import MachineType
-from ...values.managed_machines import system_machine, system_machines
+from ...machines.catalogue import MachineType
+from ...machines.managed_machines import system_machine, system_machines
 from ..checks.measurements import MeasuredCluster
 from ..checks.targets import Targets
 from ..design.connections import CONNECTIONS

@@ -4,7 +4,7 @@ import math
 from collections.abc import Mapping
 
 from ....units import GB, MB, GiB, MiB
-from ...values.catalogue import GP3
+from ...machines.catalogue import GP3
 from ..design.design import Design
 from ..state.costs import STRIPES, service_terms
 

@@ -4,8 +4,8 @@ from collections.abc import Iterable
 from decimal import ROUND_FLOOR, Context, Decimal
 
 from ....latency import Latency
-from ...values.guesses import Settlement
 from ..design.design import Design
+from ..guesses import Settlement
 
 USUAL_SHARES = (0.5, 0.99)
 """The percentiles with which a plan usually states a latency."""

@@ -11,8 +11,8 @@ from ....stores.service_terms import ServiceTerms
 from ....stores.systems import engine_write_price, terms_of, traffic_rule
 from ....units import GB, MiB, years
 from ....workload import Workload
-from ...values.catalogue import Volume
-from ...values.price_list import VOLUME_PRICE, machines, memory_price
+from ...machines.catalogue import Volume
+from ...machines.price_list import VOLUME_PRICE, machines, memory_price
 from ..design.design import Design
 from ..design.load_profiles import overall_read_fraction
 from .cache_hits import is_in_clients

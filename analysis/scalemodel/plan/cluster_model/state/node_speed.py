@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any
 
 from ....display import format_count
-from ...values.guesses import FACTOR_ABOVE_BOUND, End, Variation
+from ..guesses import FACTOR_ABOVE_BOUND, End, Variation
 from .state import Model
 
 

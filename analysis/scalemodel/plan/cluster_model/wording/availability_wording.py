@@ -10,8 +10,8 @@ from ...._planner.fix import Rebuild
 from ....display import format_share, format_time
 from ....errors import InputError
 from ....units import years
-from ...values.note import Note, assumed
-from ...values.text import joined, listed, money, per_year, sentence
+from ...wording.note import Note, assumed
+from ...wording.text import joined, listed, money, per_year, sentence
 from ..checks.explanation import CAUSE_LABELS, largest_cause
 from ..checks.measurements import MeasuredCluster
 from ..checks.targets import availability_text, measure_of

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 
 from ...._base.terminal import table_text, wrap
-from ...values.text import joined, listed, money
+from ...wording.text import joined, listed, money
 from ..state.bill import PART_LABELS, Bill, combined
 
 MAX_UNPRICED_LISTED = 4

@@ -6,8 +6,8 @@ from typing import Any, NamedTuple
 
 from ....display import format_count, format_share
 from ....stores import store_of
-from ...values.catalogue import MachineType
-from ...values.text import counted, joined, listed
+from ...machines.catalogue import MachineType
+from ...wording.text import counted, joined, listed
 from ..design.calibration import Calibration, Correction, SampledValue
 from ..state.state import Model
 

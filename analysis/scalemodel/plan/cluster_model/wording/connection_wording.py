@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from ...._planner.situations import Situation
 from ....display import format_share
-from ...values.text import fails, joined, share_text
+from ...wording.text import fails, joined, share_text
 from ..checks.measurements import MeasuredCluster
 from ..design.connections import MAX_SAFE_SHARE, ConnectionUse, ObservedConnections
 from ..state.connection_load import PoolUse

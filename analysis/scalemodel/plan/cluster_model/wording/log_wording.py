@@ -9,7 +9,7 @@ from ....cluster import Shards
 from ....display import format_bytes, format_share
 from ....stores.log_segments import Segments
 from ....stores.tables import has_kafka_placement, runs_kafka
-from ...values.note import Note, assumed
+from ...wording.note import Note, assumed
 from ..checks.measurements import MeasuredCluster
 from ..design.design import Design
 from ..model import ClusterModel

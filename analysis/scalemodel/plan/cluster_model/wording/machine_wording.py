@@ -6,10 +6,10 @@ from ....display import format_share
 from ....stores import store_of
 from ....stores.machine_classes import MinMachine
 from ....units import GB, MB
-from ...values.catalogue import MachineType
-from ...values.managed_machines import known_machine, offering_of
-from ...values.note import Note
-from ...values.text import joined
+from ...machines.catalogue import MachineType
+from ...machines.managed_machines import known_machine, offering_of
+from ...wording.note import Note
+from ...wording.text import joined
 from ..design.design import Design
 from ..design.machine_choice import objection_to
 from ..design.node import Node

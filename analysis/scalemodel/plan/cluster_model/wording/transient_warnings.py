@@ -5,7 +5,7 @@ import numpy as np
 from ...._planner.checks import Target
 from ....display import format_share, format_time
 from ....stores.systems import provider_failover
-from ...values.text import joined
+from ...wording.text import joined
 from ..checks.measurements import MeasuredCluster
 from ..checks.rebuilding import rebuilt_disk
 from ..state.cache_refill import overloading_stampede, refill, survives_refill, with_warm_cache

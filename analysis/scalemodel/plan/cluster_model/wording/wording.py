@@ -14,7 +14,7 @@ from ...._planner.sizing import resize
 from ....display import format_count, format_share, format_time
 from ....stores.quotas import QUANTITIES
 from ....workload import Workload
-from ...values.text import digits_near, fails, joined, listed, period, sentence, share_text
+from ...wording.text import digits_near, fails, joined, listed, period, sentence, share_text
 from ..checks.measurements import TOLERATE_TARGET
 from ..checks.situations import ClusterSituation, cannot_lose
 from ..checks.targets import MEASURES, MIN_SHOWN_SHARE, OVERLOADED, Measure, Targets, breach, busiest_term, measure_of

@@ -10,7 +10,7 @@ from typing import TypeVar
 from ...._base.terminal import WIDTH, wrap
 from ...._planner.checks import Check
 from ...._planner.situations import Situation
-from ...values.text import counted, joined
+from ...wording.text import counted, joined
 from .table import MET_MARK, MISSED_MARK, WARNING_MARK, TableEntry, entry_of, padded_lines, text_of
 from .wording import Wording
 

@@ -7,7 +7,7 @@ from typing import Protocol
 
 from ...._base.terminal import COLUMN_GAP, WIDTH, wrap
 from ....display import html_text
-from ...values.text import money
+from ...wording.text import money
 from ..option import Option
 from .table import PADDING, padded_lines
 

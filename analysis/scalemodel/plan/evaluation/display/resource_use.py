@@ -11,7 +11,7 @@ from ....display import PALETTE, Shown, axes, format_share, plot_text
 from ...cluster_model.checks.measurements import MeasuredCluster
 from ...cluster_model.design.connections import CONNECTIONS
 from ...cluster_model.state.resources import DATABASE_SIZE, DISK_SPACE, MEMORY
-from ...values.text import share_text
+from ...wording.text import share_text
 
 BAR_WIDTH = 20
 """Characters of a bar at 100%."""

@@ -15,7 +15,7 @@ from ...cluster_model.state.corrections import LATENCY_KEYS
 from ...cluster_model.state.resources import OBSERVED_KEYS
 from ...cluster_model.state.state import p99_seconds
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
-from ...values.text import joined, listed
+from ...wording.text import joined, listed
 
 if TYPE_CHECKING:
     from ....measured.sampled_week import SampledWeek

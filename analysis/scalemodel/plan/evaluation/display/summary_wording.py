@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from ...._planner.checks import Check
 from ...._planner.situations import Situation
-from ...values.text import counted
+from ...wording.text import counted
 from .check_table import is_plan_wide
 
 

@@ -17,10 +17,10 @@ from ...cluster_model.moves.changes import LOCAL_DISK_TRADEOFF
 from ...cluster_model.moves.moves import volume_text
 from ...cluster_model.state.bill import ASSUMED_PRICE, STATED_PRICE, Bill, BilledModel
 from ...cluster_model.wording.bill_wording import unpriced_text, with_caveats
-from ...values.quantity import quantity
-from ...values.shape import Detail, paragraph
-from ...values.text import joined, listed, money, per_year
-from ...values.tradeoffs import tradeoffs
+from ...quantity import quantity
+from ...wording.shape import Detail, paragraph
+from ...wording.text import joined, listed, money, per_year
+from ...wording.tradeoffs import tradeoffs
 
 MIN_HEADROOM_SHOWN = 0.01
 

@@ -5,8 +5,8 @@ from typing import Any
 
 from ...._planner.checks import Check, Target, is_percentile
 from ...cluster_model.design.connections import CONNECTIONS, POOL
+from ...cluster_model.guesses import GUESSES, LATENCY_UNCERTAINTY, TargetKind
 from ...cluster_model.state.uncertain_defaults import Variation
-from ...values.guesses import GUESSES, LATENCY_UNCERTAINTY, TargetKind
 
 
 def kind_of(metric: str) -> TargetKind:

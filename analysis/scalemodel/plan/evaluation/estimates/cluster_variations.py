@@ -5,12 +5,12 @@ from dataclasses import replace
 from functools import partial
 
 from ...cluster_model.checks.placement_chance import depends_on_placement
+from ...cluster_model.guesses import PLACEMENT_CONFIDENCE, Settlement
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.sizes import min_valid_size
 from ...cluster_model.state.assumed_values import assumed_cpu
 from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import End, Stated, Variation, store_variations, with_speed
-from ...values.guesses import PLACEMENT_CONFIDENCE, Settlement
 from .input_variations import client_variations
 from .observed_speed import (
     busy_slowdown,

@@ -6,11 +6,11 @@ from typing import Any
 
 from ...._io.toml import key as toml_key
 from ...._io.toml import toml
+from ...cluster_model.guesses import GUESSES
 from ...cluster_model.state.uncertain_defaults import Variation
-from ...values.guesses import GUESSES
-from ...values.note import Note, assumed
-from ...values.shape import Detail, paragraph
-from ...values.text import counted, joined, listed, sentence
+from ...wording.note import Note, assumed
+from ...wording.shape import Detail, paragraph
+from ...wording.text import counted, joined, listed, sentence
 from ..display.wording import MAX_NAMES_LISTED
 from .estimates import Estimate
 

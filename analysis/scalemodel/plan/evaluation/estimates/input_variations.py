@@ -4,11 +4,11 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from ....units import days
+from ...cluster_model.guesses import USUAL_DAILY_PEAK, USUAL_ZONES, Settlement
 from ...cluster_model.state.uncertain_defaults import End, Stated, Variation
 from ...file.inputs.code_links import CodeLink
 from ...file.tables.timeline import Timeline
-from ...values.guesses import USUAL_DAILY_PEAK, USUAL_ZONES, Settlement
-from ...values.text import counted
+from ...wording.text import counted
 from ..display.sample_checks import SampleCheck
 
 

@@ -9,9 +9,9 @@ from ....cluster.resources import ResourceDemand
 from ...cluster_model.checks.measurements import MeasuredCluster
 from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.kept_imbalance import kept_imbalance
+from ...cluster_model.guesses import FAMILY_SPEED_RANGE
 from ...cluster_model.state.resources import CPU
 from ...cluster_model.state.uncertain_defaults import End, Variation
-from ...values.guesses import FAMILY_SPEED_RANGE
 
 MIN_LOAD_DROP = 0.01
 """Share by which the load per node must be below the observed one to count as lower."""

@@ -17,6 +17,15 @@ from ....stores.resources import CPU_UNCERTAINTY
 from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.clients import DEFAULT_ATTEMPTS, DEFAULT_TIMEOUT
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
+from ...cluster_model.guesses import (
+    DOWNTIME_UNCERTAINTY,
+    FAMILY_SPEED_RANGE,
+    GUESSES,
+    LONG_ROUND_TRIP_MS,
+    Settlement,
+    downtime_variation,
+    failover_variation,
+)
 from ...cluster_model.state.assumed_values import assumed_capacity, assumed_cpu
 from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import (
@@ -38,19 +47,10 @@ from ...file.descriptions.observed_design import value_of
 from ...file.descriptions.system_defaults import own_tables, store_tables
 from ...file.descriptions.system_description import with_failovers
 from ...file.inputs.stated_hits import memory_in_nodes
+from ...file.tables.round_trips import known_round_trips
 from ...system_model.model import SystemModel
 from ...system_model.sizes import file_key, store_key
 from ...system_model.store_component import StoreRules, store_cluster
-from ...values.guesses import (
-    DOWNTIME_UNCERTAINTY,
-    FAMILY_SPEED_RANGE,
-    GUESSES,
-    LONG_ROUND_TRIP_MS,
-    Settlement,
-    downtime_variation,
-    failover_variation,
-)
-from ...values.round_trips import known_round_trips
 from .input_variations import client_variations
 from .observed_speed import (
     busy_slowdown,

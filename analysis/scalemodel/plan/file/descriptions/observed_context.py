@@ -13,10 +13,10 @@ from ....errors import InputError
 from ....stores.any_store import CONTENTION_KEY
 from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
-from ...values.names import canonical_key
 from ..inputs.defaults import fill_in
 from ..inputs.differences import PER_PLACE_KEYS, KeyValue, differences
 from ..tables.amounts import amount_of
+from ..tables.names import canonical_key
 from ..tables.observed import NOT_SET
 from .cluster_description import CALIBRATOR, TRACE_KEY, guesses_popularity
 from .observed_design import CACHE_SIZE_KEYS, DESIGN_TABLES, LOAD_SHAPE_KEYS, SHORT_CONTEXT, value_of, with_context

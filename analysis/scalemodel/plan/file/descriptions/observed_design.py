@@ -15,13 +15,13 @@ from ....stores.any_store import CONTENTION_KEY
 from ....stores.spelling import squashed
 from ....stores.systems import listed_rules, store_of
 from ....units import GB
-from ...values.names import canonical_key
-from ...values.text import listed
+from ...wording.text import listed
 from ..inputs.differences import flattened
 from ..inputs.editing import AmbiguousKey, edited, path_of
 from ..inputs.normalise import named, number_at, with_base_units, with_numbers
 from ..tables.cluster_tables import PlanTables
 from ..tables.errors import validate
+from ..tables.names import canonical_key
 from ..tables.observed import MEASUREMENTS, NOT_SET, ObservedTable
 from ..tables.values import StrictTable
 

@@ -5,13 +5,13 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from ....errors import InputError
-from ...values.names import canonical_key
 from ..inputs.differences import parsed_for_tables, parsed_values, value_text
 from ..inputs.editing import BaseDescription, edited
 from ..inputs.lower_bound import replacing_bound
 from ..inputs.reading import read_edited_tables, read_tables
 from ..inputs.stated_hits import hits_text
 from ..inputs.stated_speeds import scaled_keys
+from ..tables.names import canonical_key
 from .cluster_description import by_full_keys
 
 P = TypeVar("P", bound=BaseDescription)

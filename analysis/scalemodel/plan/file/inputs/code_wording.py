@@ -9,8 +9,8 @@ from ...._base.terminal import wrap
 from ...._io.toml import context_lines, printable, toml
 from ....display import format_bytes, format_time
 from ...infrastructure.settings import Setting
-from ...values.quantity import quantity
-from ...values.text import listed
+from ...quantity import quantity
+from ...wording.text import listed
 from .code_links import QUANTITY_KINDS, CodeLink, LinkedKey
 from .differences import flattened
 from .editing import edited

@@ -5,10 +5,10 @@ from typing import Any
 
 from ....services.components import Part, System
 from ....services.queue_rules import QueueRules
+from ...machines.managed_machines import component_system, known_machine
 from ...system_model.store_component import StoreRules
-from ...values.managed_machines import component_system, known_machine
-from ...values.names import store_name
 from ..tables.components import COMPONENT_TABLES
+from ..tables.names import store_name
 from .defaults import fill_in
 from .stated_speeds import StatedSpeed, speed_of
 

@@ -15,12 +15,12 @@ from ....stores.service_terms import TRAFFIC_KEY
 from ....stores.systems import listed_rules, provider_failover, provider_reserve, replicates_like, traffic_rule
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.node import Node
-from ...values.managed_machines import system_machine
-from ...values.note import Note, assumed
-from ...values.price_list import VOLUME_PRICE, Machine, machines, memory_price
-from ...values.quantity import quantity
-from ...values.round_trips import SOURCE, default_round_trips
-from ...values.text import per_year
+from ...machines.managed_machines import system_machine
+from ...machines.price_list import VOLUME_PRICE, Machine, machines, memory_price
+from ...quantity import quantity
+from ...wording.note import Note, assumed
+from ...wording.text import per_year
+from ..tables.round_trips import SOURCE, default_round_trips
 from .level_words import with_common_levels
 
 __all__ = ["Assumption", "Machine", "fill_in", "machines", "memory_price"]

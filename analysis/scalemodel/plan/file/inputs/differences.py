@@ -8,8 +8,8 @@ from typing import Any, NamedTuple
 
 from ...._io.files import read_toml
 from ...._io.toml import printable, toml
-from ...values.names import canonical_key
 from ..tables.latency import is_one_distribution
+from ..tables.names import canonical_key
 from .editing import BaseDescription, as_number, path_of
 from .normalise import QUANTILES, with_base_units
 from .reading import find_files, model_of

@@ -8,7 +8,7 @@ from typing import Any
 
 from ...._base.check import warn
 from ...._io.kept_file import KeptFile, kept
-from ...values.text import listed
+from ...wording.text import listed
 from .reading import read_tables
 
 FILE_KEYS = ("machines", "from", "history", "data_history", "trace", "file")

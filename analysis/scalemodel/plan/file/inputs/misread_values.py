@@ -6,7 +6,7 @@ from ....stores import store_of
 from ....stores.class_limits import EXPRESS_COPIES, is_express_broker
 from ....stores.elasticsearch import ELASTICSEARCH
 from ...cluster_model.design.design import Design
-from ...values.note import Note, assumed
+from ...wording.note import Note, assumed
 
 
 def misreading_notes(design: Design, stated_replicas: object, name: str = "") -> Iterator[Note]:

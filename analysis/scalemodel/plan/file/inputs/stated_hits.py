@@ -6,8 +6,8 @@ from typing import Any, NamedTuple
 from ...._base.mapping import FrozenMapping
 from ....cache.observed_hits import CacheUse, ObservedHits
 from ....services.components import System
-from ...values.catalogue import MachineType
-from ...values.managed_machines import component_system, known_machine
+from ...machines.catalogue import MachineType
+from ...machines.managed_machines import component_system, known_machine
 from ..tables.trace import TracedHitsTable
 
 MAX_SCALED_HITS = 0.9999

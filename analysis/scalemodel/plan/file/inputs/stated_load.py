@@ -13,9 +13,9 @@ from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES, SizeRole
 from ...cluster_model.state.resources import bytes_per_object
-from ...values.note import Note, as_notes, assumed
-from ...values.quantity import quantity
-from ...values.text import counted
+from ...quantity import quantity
+from ...wording.note import Note, as_notes, assumed
+from ...wording.text import counted
 from ..tables.cluster_tables import PlanTables
 from ..tables.timeline import Timeline
 from ..tables.workload import WorkloadTable

@@ -5,8 +5,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 from ...cluster_model.design.design import Design
-from ...values.catalogue import MachineType
-from ...values.quantity import Quantiles
+from ...machines.catalogue import MachineType
+from ...quantity import Quantiles
 from .stated_hits import MemoryChange
 
 Capacity = float | Quantiles

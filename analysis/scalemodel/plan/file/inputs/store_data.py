@@ -10,7 +10,7 @@ from ....services.components import System
 from ....stores import store_of
 from ....workload import Workload
 from ...system_model.store_component import StoreRules, loads_of
-from ...values.note import Note, as_notes
+from ...wording.note import Note, as_notes
 from ..tables.values import KEY_PLACEHOLDER, Throughput
 from .data_size import MAX_SIZE_RATIO
 from .misread_values import misreading_notes

@@ -19,7 +19,7 @@ from ....errors import InputError
 from ....latency import Latency
 from ....workload.responses import methods_and_statuses
 from ....workload.traced import Recording
-from ...values.quantity import Quantiles
+from ...quantity import Quantiles
 from ..tables.latency import table_of_distribution
 from .kept_files import FILE_KEYS, KeyPath
 from .normalise import as_in_a_file, with_units

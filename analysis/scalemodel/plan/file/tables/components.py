@@ -12,12 +12,12 @@ from ....capacity.lag_scaling import LagScaler
 from ....errors import InputError
 from ....services.components import Call, Kind, Part, ServerConnections, Steps, Targets
 from ...cluster_model.design.node import Node, on_demand_ratio
-from ...values.managed_machines import component_system, known_machine, system_machine
-from ...values.names import system_name
+from ...machines.managed_machines import component_system, known_machine, system_machine
 from .amounts import YearlyPrice
 from .connections import ConnectionCount, PoolerTable
 from .latency import DistributionTable, distribution_of
 from .limits import MAX_STATED_NODES
+from .names import system_name
 from .observed import ObservedCacheTable, ObservedCpuTable
 from .trace import TracedHitsTable
 from .values import Amount, CodeTable, Count, Down, Share, StrictTable, Whole, Within

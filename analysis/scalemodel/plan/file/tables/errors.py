@@ -10,7 +10,7 @@ from pydantic_core import ErrorDetails
 from ...._base import check as _check
 from ...._base.check import nearest
 from ....errors import InputError
-from ...values.names import KEY_ALIASES
+from .names import KEY_ALIASES
 from .values import KEY_PLACEHOLDER, key_of
 
 SYNONYMS = {

@@ -15,7 +15,7 @@ from ...._io.files import HeldData
 from ....errors import InputError
 from ....latency.data import Interpolated
 from ...cluster_model.design.design import Latencies
-from ...values.quantity import quantity
+from ...quantity import quantity
 from .errors import unknown_key_message
 from .values import Count, StrictTable, TextOrData, Within, as_decimal
 

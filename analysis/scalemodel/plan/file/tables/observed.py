@@ -7,7 +7,7 @@ from pydantic import ConfigDict
 
 from ...._base import check as _check
 from ....errors import InputError
-from ...values.quantity import Kind
+from ...quantity import Kind
 from .values import KEY_PLACEHOLDER, Amount, Bandwidth, Cores, Positive, StrictTable, Whole
 
 NOT_SET = "not set"

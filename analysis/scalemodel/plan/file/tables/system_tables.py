@@ -12,7 +12,6 @@ from ....failures import USUAL_NODE, USUAL_ZONE
 from ....services.components import Level, Part, Regions, Request, System
 from ....services.passed_keys import with_passed_keys
 from ....services.queue_rules import QueueRules
-from ...values.round_trips import default_round_trips
 from .cluster import TripTable
 from .components import (
     COMPONENT_TABLES,
@@ -27,6 +26,7 @@ from .components import (
 )
 from .events import EventTable, timed_events, tolerated_during, with_events
 from .limits import MAX_REGIONS
+from .round_trips import default_round_trips
 from .system_connections import with_connections
 from .timeline import DataHistoryTable, Date, HistoryTable, Months, Timeline
 from .tolerated import Tolerated

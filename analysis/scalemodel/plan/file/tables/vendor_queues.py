@@ -20,14 +20,14 @@ from ....stores.resources import NETWORK_EFFICIENCY
 from ....stores.spelling import squashed
 from ....stores.systems import terms_of, traffic_rule
 from ...cluster_model.design.node import Node
+from ...machines.managed_machines import component_system, system_machine
 from ...system_model.bills import PricedQueue
 from ...system_model.brokers import machine_limits
-from ...values.managed_machines import component_system, system_machine
-from ...values.names import store_name, word
 from .amounts import YearlyPrice
 from .cluster import TrafficPrices
 from .components import CallEntry, CallersTable, Rate, call_of
 from .latency import DistributionTable, distribution_of
+from .names import store_name, word
 from .values import Amount, Bandwidth, Bytes, CodeTable, Cores, Down, Whole, Within
 
 _VENDOR_NAMES = {squashed(queue.title): name for name, queue in QUEUES.items()}

@@ -13,11 +13,11 @@ from ...cluster_model.design.design import Design
 from ...cluster_model.state.cache_refill import refill
 from ...cluster_model.state.state import Model
 from ...file.descriptions.cluster_description import ClusterDescription
-from ..base_result import Result
+from ..answer.base_result import Result
+from ..answer.figure import Figure, from_analysis
+from ..answer.result import DoesNotApply, question
+from ..answer.tables import ExtraTable, TitledTable, in_words
 from ..cache_size import CacheSize, cache_size
-from ..figure import Figure, from_analysis
-from ..result import DoesNotApply, question
-from ..tables import ExtraTable, TitledTable, in_words
 from .analysis import WarmUpAnalysis
 from .chart import draw_warm_and_cold
 from .wording import WORDING, safe_percent

@@ -11,7 +11,7 @@ from ...cluster_model.design.clients import client_timeout
 from ...cluster_model.design.design import Cache, Design
 from ...cluster_model.state.cache_refill import expiry_arguments, refill, survives_refill
 from ...cluster_model.state.state import Model, State
-from ..analysis import SubjectAnalysis
+from ..answer.analysis import SubjectAnalysis
 
 DEFAULT_UTILISATION_LIMIT = 0.9
 """The assumed utilisation limit of a plan that sets none."""

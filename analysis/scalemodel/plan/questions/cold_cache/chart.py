@@ -2,7 +2,7 @@
 
 from ...._base.lazy import Axes
 from ....display import axes
-from ..charts import bars
+from ..answer.charts import bars
 from .analysis import WarmUpAnalysis
 
 

@@ -6,10 +6,10 @@ from ....display import format_share, format_time
 from ...cluster_model.moves.changes import cache_size_text
 from ...cluster_model.moves.sizes import size_text
 from ...cluster_model.wording.transient_warnings import MAX_HARMLESS_REFRESHES, NEGLIGIBLE_WAIT, stampede_text
-from ...values.shape import Essential
-from ...values.text import joined
-from ..advice import AnswerWording
-from ..answer_estimates import Gist
+from ...wording.shape import Essential
+from ...wording.text import joined
+from ..answer.advice import AnswerWording
+from ..answer.answer_estimates import Gist
 from .analysis import WarmUpAnalysis
 
 

@@ -10,11 +10,11 @@ from ....errors import InputError
 from ...cluster_model.checks.targets import optional_percentiles
 from ...cluster_model.state.consistency import consistencies
 from ...file.descriptions.cluster_description import ClusterDescription
-from ..analysis import as_planned_with
-from ..base_result import Result
-from ..figure import Figure
-from ..result import DoesNotApply, question
-from ..tables import TitledTable
+from ..answer.analysis import as_planned_with
+from ..answer.base_result import Result
+from ..answer.figure import Figure
+from ..answer.result import DoesNotApply, question
+from ..answer.tables import TitledTable
 from .analysis import LevelAnalysis
 from .chart import draw_levels
 from .levels import ConsistencyOption

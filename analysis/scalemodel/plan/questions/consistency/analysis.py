@@ -10,8 +10,8 @@ from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
 from ...cluster_model.state.consistency import level_name, waits_of
 from ...cluster_model.state.guarantees import FRESH, FRESH_IN_REGION, Advantage, survival_advantages, write_advantages
-from ..analysis import SubjectAnalysis
-from ..used_defaults import concerns
+from ..answer.analysis import SubjectAnalysis
+from ..answer.used_defaults import concerns
 from .levels import ConsistencyOption, own_guarantees, replicas_at_risk, stale_reads_clause
 
 MAX_LATENCY_RATIO = 0.98

@@ -4,7 +4,7 @@ import math
 
 from ...._base.lazy import Axes
 from ....display import axes, format_time
-from ..charts import bars
+from ..answer.charts import bars
 from .analysis import LevelAnalysis
 
 MAX_BARS = 8

@@ -11,7 +11,7 @@ from ...cluster_model.design.failures import Lost
 from ...cluster_model.state.guarantees import Guarantees, freshness_of, guarantees_of
 from ...cluster_model.state.state import Model, State
 from ...file.descriptions.cluster_description import ClusterDescription
-from ..analysis import first_missed_target
+from ..answer.analysis import first_missed_target
 
 
 @dataclass(frozen=True, eq=False)

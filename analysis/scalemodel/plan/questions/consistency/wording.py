@@ -5,10 +5,10 @@ import math
 from ....display import format_share, format_time
 from ....units import minutes
 from ...cluster_model.state.guarantees import FRESH, FRESH_IN_REGION, LOST_WRITES, STALE_READS
-from ...values.shape import Essential
-from ...values.text import sentence
-from ..advice import AnswerWording, change_gist, resize_clause, verdict_gist
-from ..answer_estimates import Gist
+from ...wording.shape import Essential
+from ...wording.text import sentence
+from ..answer.advice import AnswerWording, change_gist, resize_clause, verdict_gist
+from ..answer.answer_estimates import Gist
 from .analysis import LevelAnalysis, is_clearly_faster
 from .hints import replay_per_outage
 from .levels import ConsistencyOption, own_guarantees, stale_reads_clause

@@ -9,10 +9,10 @@ from ...._base import check as _check
 from ...._base.lazy import Axes, pd
 from ....display import format_count, format_frequency
 from ...file.descriptions.cluster_description import ClusterDescription
-from ..base_result import Result
-from ..figure import Figure
-from ..result import DoesNotApply, question
-from ..tables import TitledTable
+from ..answer.base_result import Result
+from ..answer.figure import Figure
+from ..answer.result import DoesNotApply, question
+from ..answer.tables import TitledTable
 from .analysis import FASTER_REPAIR, LossAnalysis
 from .analysis import Countermeasure as Countermeasure  # pickles name this module
 from .chart import draw_losses

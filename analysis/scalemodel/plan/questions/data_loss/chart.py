@@ -5,8 +5,8 @@ import numpy as np
 from ...._base.lazy import Axes, pd
 from ....availability.loss_causes import DISKS, MISTAKES, SIMULTANEOUS_FAILURES
 from ....display import PALETTE, axes, format_frequency
-from ..charts import label
-from ..tables import COLUMN_LABELS
+from ..answer.charts import label
+from ..answer.tables import COLUMN_LABELS
 
 MAX_NAME_WIDTH = 20
 

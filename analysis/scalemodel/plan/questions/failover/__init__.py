@@ -11,11 +11,11 @@ from ....display import Shown
 from ....errors import InputError
 from ...cluster_model.state.key_availability import has_failovers
 from ...file.descriptions.cluster_description import ClusterDescription
-from ..analysis import missed_target_cell
-from ..base_result import Result
-from ..figure import Figure, from_analysis
-from ..result import DoesNotApply, question
-from ..tables import NotApplicable, PlottedTable
+from ..answer.analysis import missed_target_cell
+from ..answer.base_result import Result
+from ..answer.figure import Figure, from_analysis
+from ..answer.result import DoesNotApply, question
+from ..answer.tables import NotApplicable, PlottedTable
 from .analysis import FailoverAnalysis, timeout_of
 from .chart import draw_downtime
 from .wording import WORDING

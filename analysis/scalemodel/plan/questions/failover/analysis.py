@@ -22,7 +22,7 @@ from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.key_availability import counted_failovers, replicas_that_stall_writes
 from ...cluster_model.state.state import Model
-from ..analysis import SubjectAnalysis
+from ..answer.analysis import SubjectAnalysis
 
 if TYPE_CHECKING:
     from ....consensus import ElectionTuning, FailoverTimeline, RaftElection

@@ -1,11 +1,11 @@
 """The sentences on failovers."""
 
 from ....display import format_count, format_share, format_time
-from ...values.note import Note, assumed
-from ...values.shape import Essential
-from ...values.text import joined
-from ..advice import AnswerWording, change_gist, resize_clause
-from ..answer_estimates import Gist
+from ...wording.note import Note, assumed
+from ...wording.shape import Essential
+from ...wording.text import joined
+from ..answer.advice import AnswerWording, change_gist, resize_clause
+from ..answer.answer_estimates import Gist
 from .analysis import FailoverAnalysis, timeout_of
 
 

@@ -16,10 +16,10 @@ from ...cluster_model.checks.situations import down
 from ...cluster_model.design.failures import Lost
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...forecasting.data_alert import data_alert
-from ..base_result import Result
-from ..figure import Figure, from_analysis
-from ..result import question
-from ..tables import NotApplicable, in_words
+from ..answer.base_result import Result
+from ..answer.figure import Figure, from_analysis
+from ..answer.result import question
+from ..answer.tables import NotApplicable, in_words
 from .analysis import HeadroomAnalysis
 from .analysis import HeadroomRow as HeadroomRow  # pickles name this module
 from .chart import draw_latency_by_load, draw_limits

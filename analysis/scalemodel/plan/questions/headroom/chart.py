@@ -8,7 +8,7 @@ import numpy as np
 from ...._base.lazy import Axes, pd
 from ....display import PALETTE, axes, format_count
 from ...file.descriptions.cluster_description import ClusterDescription
-from ..charts import label
+from ..answer.charts import label
 from .analysis import HeadroomRow
 
 MAX_BAR_LENGTH = 1.5

@@ -13,11 +13,11 @@ from ....display import Shown
 from ....workload import Uniform
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...search.designs.search_result import keys_text
-from ..analysis import missed_target_cell
-from ..base_result import Result
-from ..figure import Figure, from_analysis
-from ..result import DoesNotApply, question
-from ..tables import ExtraTable
+from ..answer.analysis import missed_target_cell
+from ..answer.base_result import Result
+from ..answer.figure import Figure, from_analysis
+from ..answer.result import DoesNotApply, question
+from ..answer.tables import ExtraTable
 from .analysis import AS_PLANNED, HotKeyAnalysis
 from .chart import draw_key_loads, draw_remedies
 from .wording import WORDING

@@ -22,8 +22,8 @@ from ...cluster_model.moves.sizes import hottest_key
 from ...cluster_model.state.guarantees import STALE_READS
 from ...cluster_model.state.state import Model, State
 from ...cluster_model.wording.wording import MIN_HOT_KEY_SHARE
-from ..analysis import SubjectAnalysis, as_planned_with
-from ..subject_search import nodes_alone
+from ..answer.analysis import SubjectAnalysis, as_planned_with
+from ..answer.subject_search import nodes_alone
 
 MAX_KEYS_SHOWN = 10
 """The number of hot keys in the table."""

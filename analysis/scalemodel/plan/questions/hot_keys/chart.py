@@ -2,8 +2,8 @@
 
 from ...._base.lazy import Axes, pd
 from ....display import PALETTE, axes, plot_text
-from ..charts import bars, label
-from ..tables import row_label
+from ..answer.charts import bars, label
+from ..answer.tables import row_label
 from .analysis import HotKeyAnalysis
 
 MIN_SHARE_FOR_LIMIT = 0.3

@@ -6,7 +6,7 @@ import numpy as np
 
 from ...._base.lazy import Axes, pd
 from ....display import axes, format_share, format_time
-from ..charts import coloured_table
+from ..answer.charts import coloured_table
 from .analysis import LeaderAnalysis, request_shares, write_p50_by_client_region
 
 

@@ -3,10 +3,10 @@
 import math
 
 from ....display import format_time
-from ...values.note import Note, assumed
-from ...values.text import joined
-from ..advice import AnswerWording, change_gist, resize_clause, verdict_gist
-from ..answer_estimates import Gist
+from ...wording.note import Note, assumed
+from ...wording.text import joined
+from ..answer.advice import AnswerWording, change_gist, resize_clause, verdict_gist
+from ..answer.answer_estimates import Gist
 from .analysis import LeaderAnalysis, LeaderRegion, write_p50_by_client_region
 
 

@@ -6,15 +6,15 @@ from functools import cached_property
 from typing import Any
 
 from ...._base.arrays import Floats
+from ...._base.forwarded import forwarded
 from ...._base.lazy import Axes, pd
 from ....display import Shown, band
 from ...file.descriptions.cluster_description import ClusterDescription
-from ...values.forwarded import forwarded
-from ..analysis import missed_target_cell
-from ..base_result import Result
-from ..figure import Figure, from_analysis
-from ..result import DoesNotApply, question
-from ..tables import ExtraTable, NotApplicable
+from ..answer.analysis import missed_target_cell
+from ..answer.base_result import Result
+from ..answer.figure import Figure, from_analysis
+from ..answer.result import DoesNotApply, question
+from ..answer.tables import ExtraTable, NotApplicable
 from .analysis import BalanceAnalysis
 from .chart import draw_token_choices, draw_utilisations
 from .token_choices import TokenChoices

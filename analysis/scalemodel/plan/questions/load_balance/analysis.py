@@ -15,7 +15,7 @@ from ...cluster_model.moves.moves import evening_partitions
 from ...cluster_model.moves.relayouts import relayouts
 from ...cluster_model.moves.sizes import resized
 from ...cluster_model.state.state import Model, State
-from ..analysis import SubjectAnalysis
+from ..answer.analysis import SubjectAnalysis
 from .token_choices import MAX_LOAD_RATIO, TokenChoices, token_choices
 
 MAX_EVEN_EXCESS = 0.1

@@ -4,9 +4,9 @@ import numpy as np
 
 from ....display import format_share
 from ...cluster_model.moves.moves import evening_partitions
-from ...values.shape import Detail
-from ..advice import AnswerWording, change_gist, resize_clause
-from ..answer_estimates import Gist
+from ...wording.shape import Detail
+from ..answer.advice import AnswerWording, change_gist, resize_clause
+from ..answer.answer_estimates import Gist
 from .analysis import BalanceAnalysis, excess_of
 from .token_choices import LISTED_TOKENS, TokenChoices
 

@@ -11,10 +11,10 @@ from ....display import Shown
 from ....placement import DiskUse
 from ....units import GiB, minutes
 from ...file.descriptions.cluster_description import ClusterDescription
-from ..base_result import Result
-from ..figure import Figure
-from ..result import DoesNotApply, question
-from ..tables import ExtraTable, NotApplicable
+from ..answer.base_result import Result
+from ..answer.figure import Figure
+from ..answer.result import DoesNotApply, question
+from ..answer.tables import ExtraTable, NotApplicable
 from .analysis import DEFAULT_BANDWIDTH, CopyingAnalysis
 from .analysis import Copying as Copying  # pickles name this module
 from .chart import draw_copying_times, draw_disk_use

@@ -8,7 +8,7 @@ from ...._base.lazy import Axes
 from ....display import PALETTE, axes, format_time, plot_text
 from ....placement import DiskUse
 from ....units import minutes
-from ..charts import bars
+from ..answer.charts import bars
 from .analysis import CopyingAnalysis
 
 ROOM_FOR_TEXT = 1.3

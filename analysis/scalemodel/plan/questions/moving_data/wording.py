@@ -2,11 +2,11 @@
 
 from ....display import format_share, format_time
 from ....units import MB
-from ...values.note import Note, assumed
-from ...values.shape import Essential
-from ...values.text import joined
-from ..advice import AnswerWording, change_gist, node_count_text
-from ..answer_estimates import Gist
+from ...wording.note import Note, assumed
+from ...wording.shape import Essential
+from ...wording.text import joined
+from ..answer.advice import AnswerWording, change_gist, node_count_text
+from ..answer.answer_estimates import Gist
 from .analysis import DEFAULT_BANDWIDTH, CopyingAnalysis
 
 

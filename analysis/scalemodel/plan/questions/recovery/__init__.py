@@ -13,10 +13,10 @@ from ...cluster_model.design.clients import MAX_RECOVERY_TIME
 from ...cluster_model.state.state import Model
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...search.designs.search_result import keys_text
-from ..base_result import Result
-from ..figure import Figure
-from ..result import DoesNotApply, question
-from ..tables import TitledTable, with_target_column
+from ..answer.base_result import Result
+from ..answer.figure import Figure
+from ..answer.result import DoesNotApply, question
+from ..answer.tables import TitledTable, with_target_column
 from .analysis import AS_PLANNED, RecoveryAnalysis
 from .analysis import Change as Change  # pickles name this module
 from .chart import draw_recoveries

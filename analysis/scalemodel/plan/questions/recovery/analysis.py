@@ -27,7 +27,7 @@ from ...cluster_model.design.clients import (
     rounded_arguments,
 )
 from ...cluster_model.model import ClusterModel
-from ..analysis import SubjectAnalysis
+from ..answer.analysis import SubjectAnalysis
 
 AS_PLANNED = "as planned"
 

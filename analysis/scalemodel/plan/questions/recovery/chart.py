@@ -6,7 +6,7 @@ from ...._base.arrays import Floats
 from ...._base.lazy import Axes
 from ....display import axes, format_time, plot_text
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
-from ...values.text import joined
+from ...wording.text import joined
 from .analysis import AS_PLANNED, RecoveryAnalysis
 
 MIN_SECONDS_AFTER_OUTAGE = 60.0

@@ -4,10 +4,10 @@ import math
 
 from ....display import format_count, format_share, format_time
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
-from ...values.shape import Detail, Essential, paragraph
-from ...values.text import joined, sentence
-from ..advice import AnswerWording, node_count_text
-from ..answer_estimates import Gist
+from ...wording.shape import Detail, Essential, paragraph
+from ...wording.text import joined, sentence
+from ..answer.advice import AnswerWording, node_count_text
+from ..answer.answer_estimates import Gist
 from .analysis import AS_PLANNED, RecoveryAnalysis
 
 

@@ -12,7 +12,7 @@ from ...cluster_model.design.design import Design, even_tables, evenly
 from ...cluster_model.moves.layouts import MAX_ZONES, majority_spans_regions
 from ...cluster_model.state.key_availability import yearly_unavailability
 from ...cluster_model.state.state import Model
-from ...values.text import counted, listed
+from ...wording.text import counted, listed
 
 ODD_REPLICA_COUNTS = (1, 3, 5, 7)
 ALL_REPLICA_COUNTS = (*ODD_REPLICA_COUNTS, 2, 4)

@@ -11,10 +11,10 @@ from ...cluster_model.moves.hedges import MIN_HEDGE_DELAY, is_forwarded, never_a
 from ...cluster_model.state.state import State
 from ...cluster_model.wording.wording import ClusterWording
 from ...file.tables.observed import NOT_SET
-from ...values.shape import Detail, Essential, paragraph
-from ...values.text import joined, listed
-from ..advice import AnswerWording
-from ..answer_estimates import Gist
+from ...wording.shape import Detail, Essential, paragraph
+from ...wording.text import joined, listed
+from ..answer.advice import AnswerWording
+from ..answer.answer_estimates import Gist
 from .analysis import TailAnalysis, p99_of
 
 MIN_GAIN = 0.05

@@ -8,6 +8,7 @@ from functools import cached_property
 from itertools import islice, product
 from typing import Any
 
+from ...._base.forwarded import forwarded
 from ...._base.progress import steps
 from ...._base.reprs import summarised
 from ...._planner.moves import RESIZES, MoveChoice
@@ -21,7 +22,6 @@ from ...file.inputs.normalise import as_in_a_file
 from ...file.inputs.plain_numbers import question_choices
 from ...file.inputs.stated_hits import memory_changes
 from ...file.inputs.stated_speeds import machine_changes, scaled_keys
-from ...values.forwarded import forwarded
 from .evaluated_option import EvaluatedOption
 from .evaluated_option import Figures as Figures  # stored comparisons name this module
 from .option_sizes import resize_for_load, size_with_quorum, size_without_quorum

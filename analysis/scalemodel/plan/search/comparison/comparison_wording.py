@@ -12,6 +12,7 @@ from ...cluster_model.checks.explanation import largest_cause
 from ...cluster_model.checks.measurements import TOLERATE_TARGET
 from ...cluster_model.checks.targets import availability_text
 from ...cluster_model.design.design import Design
+from ...cluster_model.guesses import LATENCY_UNCERTAINTY, GuessName
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.layouts import own_replica_setting
 from ...cluster_model.moves.sizes import size_text
@@ -33,8 +34,7 @@ from ...cluster_model.wording.wording import ClusterWording
 from ...evaluation.figures import headroom_text
 from ...forecasting.calendar import duration
 from ...forecasting.wording import runs_out
-from ...values.guesses import LATENCY_UNCERTAINTY, GuessName
-from ...values.text import counted, joined, listed, per_year, sentence
+from ...wording.text import counted, joined, listed, per_year, sentence
 from .comparison_rows import downtime_text, has_regions, option_availability_text, percentile_text
 from .evaluated_option import EvaluatedOption
 from .guarantees import credible_unavailability

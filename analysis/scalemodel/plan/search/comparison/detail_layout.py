@@ -7,7 +7,7 @@ from itertools import product, zip_longest
 
 from ...._base.terminal import COLUMN_GAP, WIDTH
 from ...evaluation.display.table import TableEntry, padded_lines, text_of
-from ...values.text import joined
+from ...wording.text import joined
 
 MAX_LABEL_WIDTH = 24
 MIN_LABEL_WIDTH = 12

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ...._io.toml import printable
-from ...values.text import joined
+from ...wording.text import joined
 from .evaluated_option import EvaluatedOption
 
 NAME_HEAD = "option"

@@ -15,7 +15,7 @@ from ...cluster_model.state.bill import PART_LABELS
 from ...cluster_model.state.guarantees import FRESH, Guarantees
 from ...evaluation.display.table import UNCONFIRMED_MARK, TableEntry
 from ...evaluation.figures import headroom_text
-from ...values.text import counted, joined, listed
+from ...wording.text import counted, joined, listed
 from .comparison_rows import (
     NO_SIZE_MARK,
     downtime_text,

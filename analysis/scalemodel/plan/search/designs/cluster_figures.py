@@ -20,7 +20,7 @@ from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.figures import cost_column
 from ...evaluation.json_fields import finite
 from ...evaluation.verdict_parts import breaches
-from ...values.text import share_text
+from ...wording.text import share_text
 
 Row = dict[str, Any]
 """The choices and the figures of one design, by column."""

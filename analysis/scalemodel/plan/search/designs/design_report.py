@@ -10,8 +10,8 @@ from ....display import html_table, html_text, small
 from ...evaluation.display.option_table import options_html, options_text
 from ...evaluation.options import Options
 from ...evaluation.verdict import Verdict
-from ...values.note import texts_of, updated
-from ...values.text import joined, listed
+from ...wording.note import texts_of, updated
+from ...wording.text import joined, listed
 from .cluster_figures import AT_PEAK_NOTE, design_table, table_and_notes
 from .search_result import SearchSummary, keys_text
 

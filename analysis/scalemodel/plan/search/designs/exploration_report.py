@@ -11,7 +11,7 @@ from ...cluster_model.checks.targets import MEASURES
 from ...cluster_model.design.search_space import Space
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.figures import cost_scope_note, cost_with_scope, heading
-from ...values.text import counted
+from ...wording.text import counted
 from .charts import DesignBar, plot_bars
 from .cluster_figures import (
     NOW_LABEL,

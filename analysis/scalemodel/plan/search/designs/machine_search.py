@@ -28,8 +28,8 @@ from ...file.descriptions.cluster_description import ClusterDescription
 from ...file.descriptions.plan_type import cluster_plan
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon
-from ...values.text import counted, listed, money
-from ...values.tradeoffs import tradeoffs
+from ...wording.text import counted, listed, money
+from ...wording.tradeoffs import tradeoffs
 from .cluster_search import ClusterSearch, candidates
 from .design_report import DesignReport, change_advice
 from .designs import Designs

@@ -19,8 +19,8 @@ from ...cluster_model.moves.sizes import MAX_NODES, by_region, least_nodes, min_
 from ...cluster_model.wording.wording import first_broken
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.figures import cost_scope_note, cost_with_scope
-from ...values.note import NoteTexts, notes_behind, of_kind
-from ...values.text import counted, joined, listed
+from ...wording.note import NoteTexts, notes_behind, of_kind
+from ...wording.text import counted, joined, listed
 from .cluster_figures import (
     Row,
     formatted_columns,

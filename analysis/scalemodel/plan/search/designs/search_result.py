@@ -21,8 +21,8 @@ from ...evaluation.options import Option, Options
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon, plan_outlook
 from ...forecasting.wording import provisional_basis
-from ...values.note import Note
-from ...values.tradeoffs import tradeoffs
+from ...wording.note import Note
+from ...wording.tradeoffs import tradeoffs
 from .search_options import proposal_rank
 
 MAX_SIZING_ROUNDS = 4

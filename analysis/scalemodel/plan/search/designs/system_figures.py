@@ -13,7 +13,7 @@ from ...evaluation.system_evaluation import SystemEvaluation
 from ...system_model.figures import time_text
 from ...system_model.measurements import UTILISATION
 from ...system_model.model import SystemModel
-from ...values.text import money
+from ...wording.text import money
 from .cluster_figures import NOW_LABEL, Row
 from .system_search import nodes_of
 

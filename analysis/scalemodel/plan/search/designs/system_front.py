@@ -11,7 +11,7 @@ from ....services.components import System
 from ...evaluation.verdict_parts import breaches
 from ...system_model.model import SystemModel
 from ...system_model.sizes import sizes_of
-from ...values.text import listed
+from ...wording.text import listed
 from .design_report import DesignReport
 from .designs import Designs
 from .pareto_front import SIZE_FACTORS, Candidate, Front, check_objectives, front_report, non_dominated

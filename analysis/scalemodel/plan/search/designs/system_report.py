@@ -10,7 +10,7 @@ from ....services.components import System
 from ...evaluation.system_evaluation import SystemEvaluation
 from ...system_model.model import SystemModel
 from ...system_model.sizes import changed_sizes, size_text, sizes_of
-from ...values.text import joined, money, per_year
+from ...wording.text import joined, money, per_year
 from .charts import DesignBar, plot_bars
 from .cluster_figures import AT_PEAK_NOTE, Row, json_row
 from .design_report import DesignReport, change_advice

@@ -1,0 +1,533 @@
+"""The table of guesses: defaults that stand for a fact about the user's system, each with its range and its key."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any, Generic, Literal, NamedTuple, TypeVar, get_args
+
+from ..._base.mapping import FrozenMapping
+from ..._base.server_memory import KEY_OVERHEAD
+from ...display import format_share
+from ...stores.resources import CPU_UNCERTAINTY, PAGE_CACHE_SHARE
+from ..wording.text import counted, listed
+
+T = TypeVar("T")
+
+GuessName = Literal[
+    "cpu",
+    "lower_bound",
+    "volume",
+    "page_cache",
+    "hit_ratio",
+    "popularity",
+    "latency",
+    "tail",
+    "contention",
+    "routing",
+    "downtime",
+    "failovers",
+    "object_size",
+    "key_length",
+    "clients",
+    "zones",
+    "burst",
+    "regions",
+    "placement",
+    "samples",
+    "round_trips",
+]
+
+TargetKind = Literal["latency", "load", "connections", "availability", "other"]
+"""What a target limits. "load" is the utilisation, a quota or the recovery. The cost and the disk are "other"."""
+
+ALL_TARGETS: tuple[TargetKind, ...] = get_args(TargetKind)
+
+FAMILY_SPEED_RANGE = (0.6, 1.5)
+"""The speed of a vCPU of another machine family, relative to the observed one."""
+
+REPLICA_COST_EXPONENTS = (0.5, 1.0)
+"""With r times the observed replicas, a write with a coordinator costs r to one of these powers, or between them."""
+
+FACTOR_ABOVE_BOUND = 1e5
+"""A lower bound has no upper end. This multiple of even one request per second is a fast node."""
+
+PAGE_CACHE_UNCERTAINTY = 0.5
+"""Share by which the page cache may be smaller or larger than its default."""
+
+SKEWED_ALPHA = 0.99
+"""The Zipf exponent that stands for skewed keys."""
+
+TYPICAL_HIT_RATIO = 0.95
+"""The hit ratio that is tried for a running cache. The median of Twitter's published cache clusters is 96%."""
+
+LATENCY_UNCERTAINTY = 3.0
+DOWNTIME_UNCERTAINTY = 2.0
+"""Factors by which a default may be too high or too low."""
+
+MIN_SLOWER_REQUESTS = 10
+"""Requests that must be slower than a percentile for it to count as measured."""
+
+CONTENTION_RANGE = (0.0, 2.0)
+"""From a plain queue to a latency that triples at 50% utilisation."""
+
+DOWNTIME_IMPROVEMENT = 5.0
+"""Factor by which a node may be down less than by default. The default is an SLA of 99.5%, and 99.9% is common."""
+
+FAILOVER_RANGE = (1, 48)
+"""The fewest and the most failovers per year."""
+
+OBJECT_SIZE_RANGE = (100, 10_000)
+"""The smallest and the largest object, in bytes."""
+
+KEY_OVERHEAD_RANGE = (50, 190)
+"""The overhead in Redis 7 of a key of 10 bytes without an expiry, and of one of 64 bytes with an expiry."""
+
+USUAL_ZONES = 3
+
+PLACEMENT_CONFIDENCE = 0.95
+
+LONG_ROUND_TRIP_MS = 200
+"""A round trip between continents."""
+
+USUAL_DAILY_PEAK = 2
+"""The peak of a day as a multiple of its mean, which is tried for a history of daily averages."""
+
+
+class Guess(NamedTuple):
+    """A row of the table.
+
+    Attributes
+    ----------
+    subject : str
+        What is guessed, as a sentence names it.
+    label : str
+        The guess, as the last line of an answer lists it.
+    key : str
+        The key that settles it.
+    default, range : str
+        For the manual.
+    measure : str
+        How to find the true value, as an imperative sentence.
+    premise : str
+        The assumed value, as it follows "This assumes". The value in use replaces ``{}``.
+    questions : tuple of str
+        The questions that always try it. The others try it if it decides the verdict or its advice.
+    affects : tuple of str
+        The kinds of target whose value depends on it. It is tried only for those.
+    is_plural : bool
+        Whether `subject` is a plural.
+    verb : str
+        What a caveat asks the reader to do with the subject.
+    """
+
+    subject: str
+    label: str
+    key: str
+    default: str
+    range: str
+    measure: str
+    premise: str
+    questions: tuple[str, ...] = ()
+    affects: tuple[TargetKind, ...] = ("latency", "load")
+    is_plural: bool = False
+    verb: str = "Measure"
+
+
+GUESSES: Mapping[GuessName, Guess] = {
+    "cpu": Guess(
+        subject="the CPU time per request",
+        label="CPU time per request",
+        key="observed.cpu",
+        default="that of the store",
+        range=f"÷{CPU_UNCERTAINTY:g} to ×{CPU_UNCERTAINTY:g}; see below once it is observed",
+        measure="Read the CPU of the busiest node into observed.cpu, or set cluster.cpu or cluster.capacity from "
+        "`scalemodel bench`.",
+        premise="the store's default CPU time ({})",
+        questions=("hot-keys", "recovery"),
+    ),
+    "lower_bound": Guess(
+        subject="the capacity, by a test with more load or a CPU reading",
+        label="a lower bound as the capacity",
+        key="observed.cpu",
+        default="with `cluster.capacity_is_lower_bound`, the highest load that a node has served",
+        range="any higher capacity",
+        measure="Run `scalemodel fit` on a test with more load, or read the CPU of the busiest node into observed.cpu.",
+        premise="a capacity of {}, which is only a lower bound",
+    ),
+    "hit_ratio": Guess(
+        subject="the hit ratio",
+        label="hit ratio",
+        key="observed.hits",
+        default="Che's approximation. Once it is observed: an empirical rule for other cache sizes",
+        range=f"{TYPICAL_HIT_RATIO:.0%} in a cluster that was observed with a cache. Once it is observed: the error "
+        "range of that rule",
+        measure="Read the hit ratio of the running cache into observed.hits, or record the requested keys for "
+        "workload.trace.",
+        premise="a hit ratio from a formula",
+        questions=("cache-size", "cold-cache"),
+    ),
+    "volume": Guess(
+        subject="the volume's IOPS",
+        label="the fastest volume that the machine allows",
+        key="cluster.iops",
+        default="the most that the machine allows",
+        range="down to what a volume includes without surcharge",
+        measure="Copy cluster.iops and cluster.disk_bandwidth from the settings of the volume.",
+        premise="a volume with {}",
+        is_plural=True,
+        verb="Look up",
+    ),
+    "page_cache": Guess(
+        subject="the disk operations per request",
+        label="disk operations per request",
+        key="observed.iops",
+        default=f"the misses of a page cache with {PAGE_CACHE_SHARE:.0%} of the memory, capped by an observation",
+        range=f"a page cache that is {PAGE_CACHE_UNCERTAINTY:.0%} smaller, or as much larger with skewed keys; "
+        "up to a fully busy disk at the observed load",
+        measure="Read the IOPS of the busiest node into observed.iops.",
+        premise="{}",
+        is_plural=True,
+    ),
+    "popularity": Guess(
+        subject="the key popularity",
+        label="uniform keys",
+        key="workload.alpha",
+        default="uniform",
+        range=f"up to a Zipf exponent of {SKEWED_ALPHA:g}",
+        measure="Record the requested keys for workload.trace, or set workload.alpha, typically 0.7 to 1.2.",
+        premise="equally popular keys",
+        questions=("load-balance", "hot-keys", "cache-size", "cold-cache"),
+    ),
+    "latency": Guess(
+        subject="the node latency",
+        label="node latency",
+        key="latency.read",
+        default="that of the store. Writes are a guess until they are stated, or observed at the plan's write level",
+        range=f"÷{LATENCY_UNCERTAINTY:g} to ×{LATENCY_UNCERTAINTY:g}",
+        measure="Read the p99 that clients see into observed.read_p99 and write_p99, or set [latency] from a load "
+        "test.",
+        premise="an idle node with {}",
+        questions=("tail-latency",),
+        affects=("latency", "connections"),  # a call holds its connection for its latency
+    ),
+    "tail": Guess(
+        subject="the latency tail",
+        label="latency tail",
+        key="latency.read",
+        default="extrapolated beyond the last stated or observed percentile",
+        range=f"÷{LATENCY_UNCERTAINTY:g} to ×{LATENCY_UNCERTAINTY:g}, or as steep as the last two percentiles",
+        measure="Run `scalemodel fit` on a log with 10,000 requests.",
+        premise="a latency tail that is {}",
+    ),
+    "contention": Guess(
+        subject="the rise of latency with load",
+        label="the rise of latency with load",
+        key="latency.contention",
+        default="0.5, or 0.1 for Redis and memcached",
+        range=f"{CONTENTION_RANGE[0]:g} to {CONTENTION_RANGE[1]:g}, if the latency is observed or stated",
+        measure="Run `scalemodel fit` on a load test with three or more steps, or choose the latency.contention with "
+        "which the plan also has the p99 of a quiet hour.",
+        premise="a contention of {}",
+        questions=("tail-latency",),
+        affects=("latency",),
+    ),
+    "routing": Guess(
+        subject="the routing",
+        label="round robin",
+        key="services.NAME.routing",
+        default="round robin, by one load balancer in each region",
+        range="down to random routing",
+        measure='Set routing to "least", "round robin" or "random". nginx and ALB default to round robin, and a '
+        "Kubernetes Service picks at random.",
+        premise="round-robin routing",
+        verb="Look up",
+    ),
+    "downtime": Guess(
+        subject="the downtime of nodes and zones",
+        label="downtime of nodes and zones",
+        key="risks.down",
+        default="0.5% of the time for a node",
+        range=f"÷{DOWNTIME_IMPROVEMENT:g} (zones ÷{DOWNTIME_UNCERTAINTY:g}) to ×{DOWNTIME_UNCERTAINTY:g}",
+        measure="Set risks.down from your incident records.",
+        premise="a downtime of {}",
+        questions=("replicas-and-zones",),
+        affects=("availability",),
+    ),
+    "failovers": Guess(
+        subject="the number of failovers",
+        label="failovers per year",
+        key="risks.failovers_per_year",
+        default="24 per year",
+        range=f"{FAILOVER_RANGE[0]} to {FAILOVER_RANGE[1]}",
+        measure="Count last year's failovers for risks.failovers_per_year, including planned restarts.",
+        premise="a failover rate of {}",
+        questions=("replicas-and-zones",),
+        verb="Look up",
+        affects=("availability",),
+    ),
+    "object_size": Guess(
+        subject="the object size",
+        label="1 kB objects",
+        key="workload.object_bytes",
+        default="1 kB",
+        range=f"{OBJECT_SIZE_RANGE[0]} B to {OBJECT_SIZE_RANGE[1] // 1000} kB",
+        measure="The size is the bytes sent divided by the requests.",
+        premise="objects of 1,000 bytes",
+        questions=("cache-size",),
+        affects=ALL_TARGETS,
+    ),
+    "key_length": Guess(
+        subject="the memory per key",
+        label="keys of about 35 bytes",
+        key="placement.object_overhead",
+        default=f"{KEY_OVERHEAD} B, in Redis and memcached",
+        range="{} B to {} B".format(*KEY_OVERHEAD_RANGE),
+        measure="The overhead is the used memory per key, less 1.1 times the mean value.",
+        premise="keys of about 35 bytes with a TTL ({})",
+    ),
+    "clients": Guess(
+        subject="the clients' retries",
+        label="3 attempts per request",
+        key="clients.attempts",
+        default="3 attempts without a retry budget; in a system, 1",
+        range="1 to 3 attempts",
+        measure="Copy the retry settings of your client library into [clients].",
+        premise="3 attempts per request",
+        questions=("recovery",),
+        is_plural=True,
+        verb="Look up",
+    ),
+    "zones": Guess(
+        subject="the number of zones",
+        label="fewest zones",
+        key="cluster.zones",
+        default="the fewest that the infrastructure code allows",
+        range=f"up to {USUAL_ZONES}",
+        measure="Count the zones of the subnets or of the node pool.",
+        premise="{}",
+        verb="Look up",
+        affects=ALL_TARGETS,
+    ),
+    "burst": Guess(
+        subject="the daily peak",
+        label="no peak within a day",
+        key="workload.history.burst",
+        default="1, in a history with averages of a day or more",
+        range=f"up to {USUAL_DAILY_PEAK}",
+        measure="Export hourly samples, or set workload.history.burst to the peak of a day over its mean.",
+        premise="that the load never exceeds the averages of its history",
+        affects=ALL_TARGETS,
+    ),
+    "regions": Guess(
+        subject="the share of the clients in each region",
+        label="equal clients in each region",
+        key="workload.regions",
+        default="equal shares",
+        range="down to all clients in the first region, as with a standby region",
+        measure="Set workload.regions, with 0% for a standby region.",
+        premise="equally many clients in each region",
+        verb="Look up",
+        affects=("latency",),
+    ),
+    "placement": Guess(
+        subject="the risk that hot keys share a node",
+        label="a typical placement of the hot keys",
+        key="targets.confidence",
+        default="the median placement of the hot keys, unless the CPU was observed on these nodes",
+        range=f"up to the worst of {PLACEMENT_CONFIDENCE:.0%} of the placements",
+        measure="Set targets.confidence to the share of the placements in which the targets must be met.",
+        premise="a typical placement of the hot keys",
+        verb="Decide on",
+    ),
+    "samples": Guess(
+        subject="the samples above the target",
+        label="the reading of the samples",
+        key="observed.cpu",
+        default="the reading at the highest rates, although other samples under load exceed the target",
+        range="up to what those samples reached on two days",
+        measure="Pass the Series without the hours of a batch job, or state the reading as a number.",
+        premise="{}",
+        is_plural=True,
+        verb="Look at",
+        affects=ALL_TARGETS,
+    ),
+    "round_trips": Guess(
+        subject="the round trips between the regions",
+        label="round trips",
+        key="round_trips",
+        default="0 in a system, between regions that are not known cloud regions",
+        range=f"up to {LONG_ROUND_TRIP_MS} ms",
+        measure="Ping each region from the others.",
+        premise="no delay between the regions",
+        is_plural=True,
+        affects=("latency",),
+    ),
+}
+"""By the values of `estimates[].default` in JSON. An answer names the guesses that decide it in this order."""
+
+
+class Settlement(NamedTuple):
+    """What a plan must state to settle a guess, without running the design.
+
+    Attributes
+    ----------
+    values : mapping
+        The assumed value of each key, as a file has it. It is None for a key that has no default, such as a trace.
+    replaces : tuple of str
+        The readings that cannot be combined with those keys.
+    """
+
+    values: Mapping[str, Any]
+    replaces: tuple[str, ...] = ()
+
+    def renamed(self, name_of: Callable[[str], str]) -> "Settlement":
+        """Return the settlement with other names for its keys, such as those in a system."""
+        values = {name_of(key): value for key, value in self.values.items()}
+        return Settlement(values, tuple(map(name_of, self.replaces)))
+
+
+@dataclass(frozen=True, eq=False)
+class End(Generic[T]):
+    """One end of the range of a guess.
+
+    Attributes
+    ----------
+    label : str
+        The words that follow "with".
+    vary : callable, optional
+        Puts any design at this end, or returns it as it is if the guess does not apply to it.
+    keys : mapping
+        Instead of `vary`, the keys to write into the plan.
+    value : str
+        The value at this end, if the label does not state it.
+    value_in : callable, optional
+        Writes the value of a design at this end, where it depends on the design.
+    """
+
+    label: str
+    vary: Callable[[T], T] | None = None
+    keys: Mapping[str, Any] = FrozenMapping({})
+    value: str = ""
+    value_in: Callable[[T], str] | None = None
+
+    @property
+    def text(self) -> str:
+        """The label with its value."""
+        return f"{self.label} ({self.value})" if self.value else self.label
+
+
+@dataclass(frozen=True, eq=False)
+class Variation(Generic[T]):
+    """A guess that a plan uses, with the ends of its range.
+
+    For example, a plan without [latency] uses the store's default latency. The favourable end of that guess is a third
+    of the default, and the adverse end is three times the default.
+
+    Attributes
+    ----------
+    name : str
+        Its row in `GUESSES`.
+    favourable, adverse : End, optional
+        None where the default is that end. An end that can help or harm is both.
+    value : str
+        The value in use. Empty if the guess applies only to other designs or loads.
+    subject, label, key : str
+        By default, those of its row.
+    components : mapping of str to str
+        The components of a system that use the guess, each with its key.
+    affects_verdict : bool
+        False if only the questions of its row try the guess.
+    warning : str
+        Why the value in use is not the likeliest one. Answers show it in full.
+    affects_reads : bool
+        False for a guess about writes alone.
+    affects_timeouts : bool
+        Whether the guess moves the availability, because slow requests time out.
+    metrics : frozenset of str
+        If there are any, the only metrics that the guess affects.
+    premise, measure : str
+        In place of those of its row.
+    component_premises : mapping of str to str
+        The assumed value of each component, where it can differ between them.
+    remeasure : str
+        If the key is set already, the condition under which it must be measured again.
+    settlement : Settlement, optional
+        By default, it is `key` without a value.
+    component_settlements : mapping of str to Settlement
+        In a system, that of each component.
+    """
+
+    name: GuessName
+    favourable: End[T] | None
+    adverse: End[T] | None
+    value: str = ""
+    subject: str = ""
+    label: str = ""
+    key: str = ""
+    components: Mapping[str, str] = FrozenMapping({})
+    affects_verdict: bool = True
+    warning: str = ""
+    affects_reads: bool = True
+    affects_timeouts: bool = False
+    metrics: frozenset[str] = frozenset()
+    premise: str = ""
+    measure: str = ""
+    component_premises: Mapping[str, str] = FrozenMapping({})
+    remeasure: str = ""
+    settlement: Settlement | None = None
+    component_settlements: Mapping[str, Settlement] = FrozenMapping({})
+
+    def __post_init__(self) -> None:
+        for name in ("subject", "label", "key"):
+            object.__setattr__(self, name, getattr(self, name) or getattr(GUESSES[self.name], name))
+
+    @property
+    def ends(self) -> list[End[T]]:
+        """The ends that differ from the default, the favourable one first."""
+        return list(dict.fromkeys(end for end in (self.favourable, self.adverse) if end is not None))
+
+    def premise_for(self, component: str = "") -> str:
+        """Return the assumed value as it follows "This assumes", for the plan or for one of its components."""
+        if premise := self.component_premises.get(component, self.premise):
+            return premise
+        template = GUESSES[self.name].premise
+        return template.format(self.value) if self.value or "{}" not in template else f"the default for {self.subject}"
+
+    def settlement_for(self, component: str = "") -> Settlement:
+        """Return what settles the guess, for the plan or for one of its components."""
+        settlement = self.component_settlements.get(component, self.settlement)
+        return settlement or Settlement({self.components.get(component, self.key): None})
+
+    def mapped(self, convert: Callable[[End[T]], End[Any]], **fields: Any) -> "Variation[Any]":
+        """Return the variation with other ends, such as those of the whole that a store is part of."""
+        favourable = self.favourable and convert(self.favourable)
+        adverse = self.adverse and convert(self.adverse)
+        return replace(self, favourable=favourable, adverse=adverse, **fields)
+
+
+def downtime_variation(less: End[T], more: Callable[[T], T], down: Mapping[str, object]) -> Variation[T]:
+    """Return the variation of the downtime, given the share of the time that a node and a zone are down."""
+    shares = (
+        f"{format_share(share)} for a {level}" for level, share in down.items() if isinstance(share, float) and share
+    )
+    assumed_shares = {
+        f"risks.down.{level}": f"{100 * share:.6g}%" if isinstance(share, float) else None
+        for level, share in down.items()
+        if share
+    }
+    variation = Variation(
+        "downtime", less, End("twice the downtime", more), listed(shares), settlement=Settlement(assumed_shares)
+    )
+    if len(down) > 1:
+        return variation
+    (level,) = down
+    return replace(variation, subject=f"the downtime of {level}s", key=f"risks.down.{level}")
+
+
+def failover_variation(with_count: Callable[..., T], default_count: float) -> Variation[T]:
+    """Return the variation of the failovers per year, given the function that sets their `count`."""
+    fewest, most = (
+        End[T](f"{counted(count, 'failover')} per year", partial(with_count, count=count)) for count in FAILOVER_RANGE
+    )
+    settlement = Settlement({"risks.failovers_per_year": default_count})
+    return Variation("failovers", fewest, most, f"{default_count:g} per year", settlement=settlement)

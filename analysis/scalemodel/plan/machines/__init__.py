@@ -1,0 +1,1 @@
+"""Machine types, the classes of managed products, and their prices."""

@@ -1,0 +1,1 @@
+"""What all questions share: their result, advice, estimates, tables and charts."""

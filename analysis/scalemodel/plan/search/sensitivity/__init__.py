@@ -1,0 +1,1 @@
+"""How a plan's answer changes with its inputs."""

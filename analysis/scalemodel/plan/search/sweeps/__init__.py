@@ -1,1 +1,0 @@
-"""Searches that vary a plan's inputs: sensitivity and robust designs."""

@@ -1,1 +1,0 @@
-"""Quantities, units and machines as plans name them."""

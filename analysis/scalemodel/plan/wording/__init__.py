@@ -1,0 +1,1 @@
+"""The parts from which answers are written: numbers as text, notes, summaries and trade-offs."""
