@@ -5,10 +5,12 @@ import io
 
 import pyarrow as pa
 import pytest
+from click.testing import CliRunner
 
 import scalemodel as sm
 from scalemodel._tables import Text
 from scalemodel._tables.text import CHUNK_BYTES
+from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.plan import read_plan
 from scalemodel.plan.history.readers import series_in
@@ -168,3 +170,9 @@ def test_a_binary_file_is_no_list_of_keys(saved):
 def test_the_content_shows_the_compression(saved, name, content):
     with Text(saved(content, name)) as text:
         assert text.read() == b"a\nb\n"
+
+
+def test_fit_names_the_encoding_of_a_history_and_does_not_take_it_for_a_load_test(saved):
+    run = CliRunner().invoke(main, ["fit", str(saved("Monat;rps\nFebruar 2026;5\nMärz 2026;6\nApril 2026;7\n"))])
+    assert run.exit_code == 2
+    assert "CSV UTF-8" in " ".join(run.output.split())

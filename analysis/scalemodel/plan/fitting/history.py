@@ -8,6 +8,7 @@ from typing import Any
 
 import numpy as np
 
+from ..._io.encoding import NotUtf8
 from ..._io.toml import comment, toml
 from ..._tables import plain
 from ..._tables.column_units import CELL_MULTIPLES
@@ -64,6 +65,8 @@ def is_history(path: Path) -> bool:
         if time_column_name is None or len(table.names) < 2:
             return False
         times = np.unique(parse_times(table.examples(time_column_name), "day first")[0])
+    except NotUtf8:
+        return True  # the reader of histories names the cause
     except (InputError, OSError, IndexError):
         return False
     if len(times) < 2 or np.median(np.diff(times)) < MIN_STEP:
