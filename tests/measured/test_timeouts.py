@@ -147,3 +147,14 @@ def test_k6_logs_a_request_that_never_connected_with_0_ms(tmp_path, lines, code,
     assert fit.tables["risks"]["errors"] == 0.1
     assert fit.tables["latency"]["read"]["p99"] == pytest.approx(2 if is_timeout else 0.149, rel=0.02)
     assert ("or more" in fit.to_toml()) == is_timeout
+
+
+def test_timeouts_of_k6_without_any_time_have_its_default_and_not_the_slowest_success(tmp_path):
+    rows = [
+        (1_800_000_000 + number / 50, *((0, 1050) if number % 20 == 0 else (1e3 * QUICK[number], 0)))
+        for number in range(2000)
+    ]
+    (tmp_path / "k6.txt").write_text("\n".join(k6_csv(rows)) + "\n", encoding="utf-8")
+    latency = fit_plan(read(tmp_path / "k6.txt")).tables["latency"]["read"]
+    assert latency["p99"] == pytest.approx(60, rel=0.02)
+    assert latency["p50"] == pytest.approx(np.median(QUICK[:2000]), rel=0.1)

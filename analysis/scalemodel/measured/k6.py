@@ -20,11 +20,12 @@ from .._base.lazy import pa, pc
 from .._tables import dates
 from .._tables.column_units import time_reader
 from ..errors import PARSER_ERRORS, InputError, malformed_as
-from ..units import ms, us
+from ..units import ms
 from .consoles import CONSOLE_PATTERNS, k6_rows, read_k6_console, without_colours
 from .files import File
 from .rows import Rows, in_blocks
 from .tables import is_success, success_mask, to_categorical
+from .timeouts import UNLOGGED_TIME
 
 DURATION_METRIC = "http_req_duration"
 USERS_METRIC = "vus"
@@ -162,4 +163,4 @@ def _latency_bounds(latency: Floats, is_timeout: Bools) -> tuple[Floats, Floats]
 
     A timeout gets a lower bound above 0, because it would otherwise be a request without a measured latency.
     """
-    return np.where(is_timeout, np.maximum(latency, us), latency), np.where(is_timeout, np.inf, latency)
+    return np.where(is_timeout, np.maximum(latency, UNLOGGED_TIME), latency), np.where(is_timeout, np.inf, latency)

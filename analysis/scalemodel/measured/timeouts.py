@@ -4,6 +4,7 @@ import numpy as np
 
 from .._base.arrays import Bools, Floats
 from .._base.lazy import scipy
+from ..units import us
 from .measurement import Measurement
 from .saturation import MIN_SLOWDOWN
 
@@ -13,6 +14,12 @@ TAIL_PERCENTILES = (0.95, 0.99)
 MAX_CHANCE = 0.001
 """Slow failures are timeouts if ordinary errors would be slow that often with at most this probability."""
 
+UNLOGGED_TIME = us
+"""The lower bound that a reader gives a timeout whose log has no time."""
+
+DEFAULT_TIMEOUT = 60.0
+"""Seconds. It is the default of k6, the only tool that logs timeouts without a time."""
+
 
 def with_timeouts(requests: Measurement) -> Measurement:
     """Return the successes, and the failures that timed out. The latency of a timeout has no upper bound.
@@ -21,7 +28,7 @@ def with_timeouts(requests: Measurement) -> Measurement:
     show as an excess of slow failures. A report's failures have no latencies of their own.
 
     A reader marks a known timeout by a latency without an upper bound. Its logged time may be only a part of the wait,
-    so it gets that of the longest timeout or success.
+    so it gets that of the longest timeout or success. If no such timeout has a time, the tool's default applies.
     """
     if requests.ok.all():
         return requests
@@ -32,7 +39,10 @@ def with_timeouts(requests: Measurement) -> Measurement:
     is_timeout = is_marked | _timeouts(low, requests.count * ~is_marked, requests.ok)
     if not is_timeout.any():
         return requests._where(requests.ok)
-    low = np.where(is_marked, low[is_marked | requests.ok].max(), low)
+    longest = low[is_marked | requests.ok].max()
+    if low[is_marked].max(initial=0.0) <= UNLOGGED_TIME:
+        longest = max(longest, DEFAULT_TIMEOUT)
+    low = np.where(is_marked, longest, low)
     sample = requests._where(requests.ok | is_timeout)
     rows = sample.rows()._replace(low=low[requests.ok | is_timeout], high=np.where(sample.ok, sample.high, np.inf))
     return Measurement.of([rows], sample)
