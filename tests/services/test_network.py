@@ -140,6 +140,47 @@ def test_a_backlog_drains_in_each_region_alone_unless_the_queue_is_stretched(key
     assert row.largest_backlog == pytest.approx(60 * 600)
 
 
+@pytest.mark.parametrize(("span", "nodes"), [("stretched", 4), ("per_region", 6)])
+def test_the_consumers_of_a_stretched_queue_have_one_autoscaler(span, nodes):
+    """The lag adds no node to the minimum of 4, which is 2 in each region. A node handles 400 messages/s."""
+    worker = {"nodes": 4, "scale": {"max_replicas": 12, "lag_threshold": 1_000_000}}
+    [row] = with_consumers(span, worker=worker, queue=RABBITMQ).recovery(outage=60).to_frame().itertuples()
+    assert row.drain_seconds == pytest.approx(60 * 600 / (400 * nodes - 600), rel=0.01)
+
+
+def lags_of(plan):
+    """Return the median lag in the model and in a simulation."""
+    simulated = simulate(plan.system, calls=3e4, progress=False)
+    return [SystemState(plan.system).lag("jobs").quantile(0.5), simulated.percentile("jobs", 0.5)[1]]
+
+
+@pytest.mark.parametrize(("clients", "consumers", "trip"), [(US, 1, 0), (EU, 1, 0), (US, 3, 0.07), (EU, 3, 0.07)])
+def test_the_lag_includes_the_round_trip_of_a_consumer_but_not_of_a_publisher(clients, consumers, trip):
+    """Europe has no brokers, and is 70 ms from the nearest."""
+    queue = {"regions": 2, "nodes": 6}
+    local = with_consumers(worker={"regions": 1}, queue=queue, rate=6, workload={"regions": {US: 1}})
+    plan = with_consumers(worker={"regions": consumers}, queue=queue, rate=6, workload={"regions": {clients: 1}})
+    assert lags_of(plan) == pytest.approx([lags_of(local)[0] + trip] * 2, abs=0.002)
+
+
+@pytest.mark.parametrize("timeout", [0.005, 0.02])
+@pytest.mark.parametrize(
+    "keys",
+    [{}, {"queue": {"regions": 2, "nodes": 6}}, {"span": "per_region", "worker": {"regions": 1}}],
+    ids=["local", "region without brokers", "region without consumers"],
+)
+def test_the_timeout_of_a_consumer_does_not_cover_the_fetch(keys, timeout):
+    """Idle workers need an exponential time of 5 ms, and a message that exceeds the timeout is tried once more."""
+    worker = keys.get("worker", {}) | {"timeout": timeout, "attempts": 2, "nodes": 24, "workers": 1}
+    system = with_consumers(**keys | {"worker": worker, "queue": keys.get("queue", {}) | RABBITMQ}, rate=6).system
+    late = math.exp(-timeout / 0.005)
+    state = SystemState(system)
+    assert state.lag("jobs").served == pytest.approx(1 - late**2, abs=0.005)
+    assert state.rate("worker") == pytest.approx(6 * (1 + late), rel=0.01)
+    rates = simulate(system, calls=1e5, progress=False).components.set_index("component")["calls_per_s"]
+    assert rates["worker"] / rates["jobs"] == pytest.approx(1 + late, rel=0.01)
+
+
 def test_the_consumers_of_a_region_scale_up_to_their_part_of_the_limit():
     """The only region with messages has 4 of 12 nodes, which handle 1,600 messages/s."""
     worker = {"nodes": 3, "scale": {"max_replicas": 12}}

@@ -16,6 +16,7 @@ from itertools import combinations, islice
 from typing import NamedTuple
 
 from .._base.mapping import FrozenMapping
+from ..latency import Constant
 from .components import Call, Level, Part, Request, Steps, System, Targets
 from .losses import nodes_left
 from .queue_rules import QueueRules
@@ -187,6 +188,15 @@ def _dealt_to_nodes(partitions: int, nodes: Sequence[int]) -> list[int]:
     return [per_node * count + extra[index] for index, count in enumerate(nodes)]
 
 
+def _with_fetch(part: Part) -> Part:
+    """Return a queue whose deliveries are delayed by the round trip to its consumer, outside the consumer's timeout."""
+    if part.consumer is None or not part.consumer._trip:
+        return part
+    fetch = Constant(part.consumer._trip)
+    delay = fetch if part.delivery_delay is None else part.delivery_delay + fetch
+    return replace(part, consumer=replace(part.consumer, _trip=0.0), delivery_delay=delay)
+
+
 class _Unfolding:
     """The copies of a system's components at some sites."""
 
@@ -207,8 +217,8 @@ class _Unfolding:
     def _copies(self, part: Part) -> list[tuple[Part, _Site]]:
         sites = self._layout[part.name]
         if self._has_one_group(part):
-            return [(copy, sites[0]) for copy in self._readers(part)]
-        return [(self._part(part, site), site) for site in (sites[:1] if _is_one_queue(part) else sites)]
+            return [(_with_fetch(copy), sites[0]) for copy in self._readers(part)]
+        return [(_with_fetch(self._part(part, site)), site) for site in (sites[:1] if _is_one_queue(part) else sites)]
 
     def _has_one_group(self, part: Part) -> bool:
         """Return whether a component is a queue whose messages are shared by consumers with nodes in each region."""

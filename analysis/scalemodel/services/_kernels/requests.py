@@ -367,7 +367,7 @@ def end(system, now, one):
         message = operation.message
         while system.operations[message].passed_on and share(clock) < system.operations[message].passed_on:
             message += 1
-        call(system, now, message, CLIENT, job.came, 1, message)
+        call(system, now, message, CLIENT, job.came + operation.trip, 1, message)  # the lag starts at the queue
     if operation.fill >= 0 and not job.hit and not job.failed:
         call(system, now, operation.fill, NOBODY, now, 1, -1)
     caller = answer(system, now, one, job.failed)
