@@ -9,6 +9,7 @@ from scalemodel.errors import InputError
 from scalemodel.plan import Plan
 from scalemodel.services import simulate, situation_of
 from scalemodel.services.response_times import ResponseTimes
+from scalemodel.services.situations import scaled
 from scalemodel.services.state import SystemState
 
 US, WEST, EU = REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
@@ -105,6 +106,24 @@ def test_the_consumers_of_all_regions_share_a_stretched_queue(keys, lost, share)
     assert worker["calls_per_s"] == pytest.approx(300, rel=0.03)
     idle_workers = 4 if system.parts["jobs"].partitions == 2 else 1  # a simulation gives the mean of a region
     assert worker["utilisation"] == pytest.approx(1.5 * share / idle_workers, rel=0.05)
+
+
+@pytest.mark.parametrize("span", ["stretched", "per_region"])
+@pytest.mark.parametrize(
+    ("nodes", "lost"), [(3, ("node", "node")), (3, ("node", "zone")), (3, ("region", "node")), (6, ("node",) * 5)]
+)
+def test_failures_beyond_the_nodes_of_a_region_happen_in_another(span, nodes, lost):
+    """One node with two workers is left, for messages that keep 1.5 workers busy."""
+    system = with_consumers(span, worker={"nodes": nodes}, queue=RABBITMQ, rate=300).system
+    assert SystemState(system, lost=lost).utilisation("worker") == pytest.approx(0.75)
+
+
+@pytest.mark.parametrize(("span", "nodes"), [("stretched", 9), ("per_region", 15)])
+def test_the_consumers_of_a_stretched_queue_replace_only_the_nodes_that_fail(span, nodes):
+    """The messages need 7.5 nodes at 80%: 8 in all, or else 3 in the region that loses a zone."""
+    worker = {"nodes": 3, "scale": {"max_replicas": 30}}
+    system = with_consumers(span, worker=worker, queue=RABBITMQ, rate=2_400).system
+    assert scaled(system, 1.0, ("zone",)).parts["worker"].nodes == nodes
 
 
 def test_the_lag_of_a_stretched_queue_is_that_of_its_busiest_workers():

@@ -78,6 +78,11 @@ def is_stretched(part: Part) -> bool:
     return isinstance(part.rules, QueueRules) and part.rules.clusters == 1 and part.regions > 1
 
 
+def reads_only_stretched_queues(system: System, name: str) -> bool:
+    """Return whether a component is a consumer whose messages follow its nodes, in whichever region they are."""
+    return system._is_consumer(name) and all(is_stretched(queue) for queue, _ in system._callers[name])
+
+
 def networks(system: System, lost: tuple[Level, ...] = (), *, joins_routes: bool = True) -> list[Network]:
     """Return the network of a system for each region in which the failures may happen.
 
@@ -155,16 +160,30 @@ def _layout(
     for name, part in system.parts.items():
         regions = sorted(regions_of(system, part))
         is_in_regions = not part.hosted or part.consumer is not None  # other providers do not fail with a region
-        sites = []
+        is_whole = part.rules is not None or _is_one_queue(part)
+        sites = {}
         for index, region in enumerate(regions):
-            if part.rules is not None or _is_one_queue(part):
-                nodes, left = part.nodes, nodes_left(part, lost)
-            else:
-                nodes = max(_share_of(part.nodes, len(regions), index), 1)
-                left = _nodes_left_in_region(part, nodes, _without_regions(lost) if region in damaged else ())
-            sites.append(_Site(region, nodes, 0 if is_in_regions and region in failed else left))
-        layout[name] = tuple(site for site in sites if site.nodes_left) or (sites[0],)
+            nodes = part.nodes if is_whole else max(_share_of(part.nodes, len(regions), index), 1)
+            left = nodes_left(part, lost) if is_whole else nodes
+            sites[region] = _Site(region, nodes, 0 if is_in_regions and region in failed else left)
+        if not is_whole:
+            for region in sites.keys() & damaged:
+                sites = _after_loss(system, part, sites, region, _without_regions(lost))
+        layout[name] = tuple(site for site in sites.values() if site.nodes_left) or (sites[regions[0]],)
     return FrozenMapping(layout)
+
+
+def _after_loss(
+    system: System, part: Part, sites: dict[int, _Site], region: int, lost: tuple[Level, ...]
+) -> dict[int, _Site]:
+    """Return the sites after failures in a region. Once it is empty, the rest hit the region that takes its calls."""
+    site = sites[region]
+    for count in range(1, len(lost) + 1):
+        left = _nodes_left_in_region(part, site.nodes, lost[:count])
+        sites = sites | {region: site._replace(nodes_left=left)}
+        if not left and (others := [other.region for other in sites.values() if other.nodes_left]):
+            return _after_loss(system, part, sites, nearest(system, region, others)[0], lost[count:])
+    return sites
 
 
 def _share_of(total: int, regions: int, index: int) -> int:

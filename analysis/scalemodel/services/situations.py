@@ -8,6 +8,7 @@ from .._planner import situations as planner
 from .._planner.situations import LEVELS, Demand
 from .components import Level, Part, System
 from .losses import nodes_left
+from .network import reads_only_stretched_queues
 from .passed_keys import with_passed_keys
 from .state import SystemState
 
@@ -141,15 +142,15 @@ def _nodes(system: System, part: Part, needed_nodes: float, lost: tuple[Level, .
     is_consumer = any(queue.consumer is not None and queue.consumer.to == part.name for queue in system.parts.values())
     if not is_consumer and not nodes_left(replace(part, nodes=nodes), lost):
         return nodes  # messages wait for a new node, but requests fail
-    while "region" not in lost and _even_nodes_left(part, nodes, lost) < needed_after_failures - 1e-9:
+    while "region" not in lost and _even_nodes_left(system, part, nodes, lost) < needed_after_failures - 1e-9:
         nodes += 1
     return nodes
 
 
-def _even_nodes_left(part: Part, nodes: int, lost: tuple[Level, ...]) -> int:
-    """Return the nodes that remain if every region has as few as the one with the failures."""
-    if not lost:
-        return nodes
+def _even_nodes_left(system: System, part: Part, nodes: int, lost: tuple[Level, ...]) -> int:
+    """Return the nodes that remain. Unless regions share their load, each counts as the one with the failures."""
+    if not lost or reads_only_stretched_queues(system, part.name):
+        return nodes_left(replace(part, nodes=nodes), lost)
     return part.regions * nodes_left(replace(part, nodes=max(nodes // part.regions, 1), regions=1), lost)
 
 
