@@ -136,6 +136,13 @@ def test_the_lag_of_a_stretched_queue_is_that_of_its_busiest_workers():
     assert simulate(system, calls=1e6, progress=False).percentile("jobs", 0.99)[1] == pytest.approx(lag, rel=0.1)
 
 
+def test_consumers_in_a_region_without_brokers_add_its_round_trip_to_the_lag():
+    queue = {"regions": 2, "nodes": 6}
+    plans = with_consumers(queue=queue, rate=6), with_consumers(queue=queue, worker={"regions": 2}, rate=6)
+    remote, local = (SystemState(plan.system).lag("jobs").quantile(0.99) for plan in plans)
+    assert remote - local == pytest.approx(TRIPS[US, EU], rel=0.03)
+
+
 def test_the_consumers_of_a_stretched_queue_make_their_calls_in_their_own_regions():
     plan = with_consumers(**MOSTLY_US).with_values({"services.api": API, "services.worker.calls": ["api"]})
     assert SystemState(plan.system).utilisation("api") == pytest.approx(200 / 3_000)
