@@ -10,6 +10,7 @@ from scalemodel.errors import InputError
 from scalemodel.plan import Plan
 from scalemodel.services import simulate, situation_of
 from scalemodel.services.response_times import ResponseTimes
+from scalemodel.services.situations import scaled
 from scalemodel.services.state import SystemState
 
 US, WEST, EU = REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
@@ -108,6 +109,24 @@ def test_the_consumers_of_all_regions_share_a_stretched_queue(keys, lost, share)
     assert worker["utilisation"] == pytest.approx(1.5 * share / idle_workers, rel=0.05)
 
 
+@pytest.mark.parametrize("span", ["stretched", "per_region"])
+@pytest.mark.parametrize(
+    ("nodes", "lost"), [(3, ("node", "node")), (3, ("node", "zone")), (3, ("region", "node")), (6, ("node",) * 5)]
+)
+def test_failures_beyond_the_nodes_of_a_region_happen_in_another(span, nodes, lost):
+    """One node with two workers is left, for messages that keep 1.5 workers busy."""
+    system = with_consumers(span, worker={"nodes": nodes}, queue=RABBITMQ, rate=300).system
+    assert SystemState(system, lost=lost).utilisation("worker") == pytest.approx(0.75)
+
+
+@pytest.mark.parametrize(("span", "nodes"), [("stretched", 9), ("per_region", 15)])
+def test_the_consumers_of_a_stretched_queue_replace_only_the_nodes_that_fail(span, nodes):
+    """The messages need 7.5 nodes at 80%: 8 in all, or else 3 in the region that loses a zone."""
+    worker = {"nodes": 3, "scale": {"max_replicas": 30}}
+    system = with_consumers(span, worker=worker, queue=RABBITMQ, rate=2_400).system
+    assert scaled(system, 1.0, ("zone",)).parts["worker"].nodes == nodes
+
+
 def test_the_lag_of_a_stretched_queue_is_that_of_its_busiest_workers():
     """The first region has two M/M/1 workers with 2 and 1 of the 7 partitions: 100 and 50 of 200 messages/s."""
     trips = [{"between": list(pair), "seconds": "0.001 ms"} for pair in TRIPS]
@@ -116,6 +135,13 @@ def test_the_lag_of_a_stretched_queue_is_that_of_its_busiest_workers():
     lag = SystemState(system).lag("jobs").quantile(0.99)
     assert 2 / 3 * math.exp(-100 * lag) + 1 / 3 * math.exp(-150 * lag) == pytest.approx(0.01, rel=0.1)
     assert simulate(system, calls=1e6, progress=False).percentile("jobs", 0.99)[1] == pytest.approx(lag, rel=0.1)
+
+
+def test_consumers_in_a_region_without_brokers_add_its_round_trip_to_the_lag():
+    queue = {"regions": 2, "nodes": 6}
+    plans = with_consumers(queue=queue, rate=6), with_consumers(queue=queue, worker={"regions": 2}, rate=6)
+    remote, local = (SystemState(plan.system).lag("jobs").quantile(0.99) for plan in plans)
+    assert remote - local == pytest.approx(TRIPS[US, EU], rel=0.03)
 
 
 def test_the_consumers_of_a_stretched_queue_make_their_calls_in_their_own_regions():
