@@ -107,7 +107,7 @@ def test_lasting_events_multiply_the_load_and_later_events_but_not_the_data():
     (events,) = paths.events
     assert events.load[0, 3:6] == pytest.approx([4.5 * grown[3], sale, 4.5 * grown[5]])
     assert events.names[3:6] == ["Payday", "Sale", "Sale"]
-    assert future.times("Sale") == pytest.approx(5)
+    assert future.multiple_of_mean("Sale") == pytest.approx(5)
 
 
 @pytest.mark.parametrize(

@@ -127,7 +127,7 @@ def test_a_dated_event_has_the_season_of_its_month(build, change):
     assert demand.events["Sale"] * today == pytest.approx(3 * 13_500, rel=0.06)
     assert demand.events["Any day"] == 1.5
     assert np.median(outlook.paths.dated.max(axis=1)) == pytest.approx(demand.events["Sale"], rel=0.06)
-    assert outlook.times("Sale") == pytest.approx(3)
+    assert outlook.multiple_of_mean("Sale") == pytest.approx(3)
     assert outlook.demand_until(0.0)[2]["Sale"] >= demand.events["Sale"] * 0.999
 
 

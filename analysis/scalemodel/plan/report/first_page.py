@@ -208,7 +208,7 @@ def _forecast_assumptions(outlook: Outlook) -> list[str]:
     if timeline.events:
         demand = outlook.model.demand
         events = [
-            f"{name} {calendar.when(calendar.row(seconds))} ({outlook.times(name):.3g} times the mean)"
+            f"{name} {calendar.when(calendar.row(seconds))} ({outlook.multiple_of_mean(name):.3g} times the mean)"
             for name, seconds in timeline.events.items()
             if name in demand.events
         ]

@@ -40,7 +40,7 @@ MOVES_BY_COMPONENT_SETTING: dict[str, tuple[Move, ...]] = {
     **dict.fromkeys(("timeout", "attempts"), (moves.CLIENT_SETTINGS,)),
     **dict.fromkeys(("pool", "pooler", "max_connections", "threads"), (moves.CONNECTION_SETTINGS,)),
     **dict.fromkeys(QUOTA_UNITS, (moves.QUOTA,)),
-    **dict.fromkeys(("linearizable", "fresh"), (moves.CONSISTENCY,)),
+    "linearizable": (moves.CONSISTENCY,),
     "nodes": (moves.NODES,),
     "pricing": (moves.BILLING,),
     "regions": (moves.REGIONS,),

@@ -39,13 +39,18 @@ from .remedies import on_components
 from .sizes import file_key
 from .store_component import StoreRules, with_design
 
+FULL_POOL_SHARE = 0.99
+"""From this busy share on, a pool counts as full, whatever the utilisation target allows."""
+
 
 def lacks_connections(missed: Check) -> bool:
     """Return whether a check is missed because of a pool, or of the connections or threads that a store accepts."""
     model = missed.model
     assert isinstance(model, MeasuredSystem)
+    if missed.target.metric == CONNECTIONS:
+        return True
     if missed.target.metric != UTILISATION or missed.measured is None:
-        return missed.target.metric == CONNECTIONS
+        return False
     name = missed.target.subject
     if missed.measured.resource == POOL:
         return True
@@ -66,7 +71,7 @@ def connection_remedies(missed: Check) -> Iterator[Remedy[System]]:
         names = reached(model.system, request_of(model, target))
         yield from _larger_pools(model, [*names], MIN_POOL_SHARE_WITH_WAITS)
     elif missed.measured is not None and missed.measured.resource == POOL:
-        yield from _larger_pools(model, [target.subject], min(model.system.utilisation or 1.0, 0.99))
+        yield from _larger_pools(model, [target.subject], min(model.system.utilisation or 1.0, FULL_POOL_SHARE))
     elif lacks_connections(missed):
         yield _more_threads(model, model.system.parts[target.subject])
 

@@ -70,8 +70,8 @@ def _leader_reads(design: Design) -> Iterator[Remedy[Design]]:
         yield design_remedy(
             moves.CONSISTENCY,
             "non-linearizable reads",
-            {"placement.fresh": False},
+            {"placement.linearizable": False},
             partial(with_placing, fresh=False, primary=True),
             STALE_READS,
-            detail="placement.fresh = false",
+            detail="placement.linearizable = false",
         )

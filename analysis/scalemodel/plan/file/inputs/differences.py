@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from ...._io.files import read_toml
 from ...._io.toml import printable, toml
 from ..tables.latency import is_one_distribution
-from ..tables.names import canonical_key
+from ..tables.names import canonical_key, canonical_path
 from .editing import BaseDescription, as_number, path_of
 from .normalise import QUANTILES, with_base_units
 from .reading import find_files, model_of
@@ -44,8 +44,8 @@ def flattened(
         if isinstance(value, Mapping) and not _is_one_value((*path, name), value):
             yield from flattened(value, (*path, name), keeps_aliases=keeps_aliases)
         else:
-            key = ".".join((*path, name))
-            yield key if keeps_aliases else canonical_key(key), value
+            key_path = (*path, name)
+            yield ".".join(key_path) if keeps_aliases else canonical_key(".".join(canonical_path(key_path))), value
 
 
 def _is_one_value(path: Sequence[str], table: Mapping[str, Any]) -> bool:

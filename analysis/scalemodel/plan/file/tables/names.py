@@ -1,6 +1,6 @@
 """Aliases and spelling variants of store names, keys and keywords in a plan."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ....stores import find_store
@@ -48,7 +48,33 @@ def canonical_key(key: str) -> str:
     """
     table, dot, rest = key.partition(".")
     table = TABLE_ALIASES.get(table, table)
+    if table == "observed":
+        return ".".join(canonical_path(key.split(".")))
     return table + dot + KEY_ALIASES.get(table, {}).get(rest, rest)
+
+
+def canonical_path(path: Sequence[str]) -> list[str]:
+    """Return the path of a key with today's name, where a store or an observation has a former name.
+
+    Both take the keys of a cluster's plan. `rf` is left to that plan, because it can count per region.
+
+    Examples
+    --------
+    >>> canonical_path(["stores", "db", "fresh"]), canonical_path(["observed", "clients", "pause"])
+    (['stores', 'db', 'linearizable'], ['observed', 'clients', 'backoff'])
+    >>> canonical_path(["stores", "db", "tables", "fresh"])
+    ['stores', 'db', 'tables', 'fresh']
+    """
+    match path:
+        case ["stores", store, "fresh" | "elects" as name]:  # the only aliases that need no table
+            return ["stores", store, KEY_ALIASES["placement"][name]]
+        case ["stores", store, *inner_path]:
+            return ["stores", store, *canonical_path(inner_path)]
+        case ["observed", *inner_path]:
+            return ["observed", *canonical_path(inner_path)]
+        case ["placement" | "clients" as table, name] if name != "rf":
+            return [table, KEY_ALIASES[table].get(name, name)]
+    return list(path)
 
 
 def word(text: str, options: Iterable[str]) -> str:

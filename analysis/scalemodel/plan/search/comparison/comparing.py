@@ -112,15 +112,24 @@ def comparison_of(
 def _warn_about_old_content(options: Sequence[ComparedOption]) -> None:
     """Warn about changed files, except for a plan that is compared with its own new reading, which is intended."""
     all_tables = [dict(option.plan._tables) for option in options]
-    if old_tables := [tables for tables in all_tables if changed_files(tables)]:
-        current_tables = [tables for tables in all_tables if not changed_files(tables)]
-        warn_about_changed_files([tables for tables in old_tables if tables not in current_tables])
+    outdated = [tables for tables in all_tables if changed_files(tables)]
+    if not outdated:
+        return
+    up_to_date = [tables for tables in all_tables if not changed_files(tables)]
+    # Two readings of one plan have equal tables, because those name the files and not their content.
+    warn_about_changed_files([tables for tables in outdated if tables not in up_to_date])
 
 
 def _differ_only_in_workload(options: Sequence[ComparedOption]) -> bool:
+    """Return whether the options are one design under several loads."""
     changes = [{key: repr(value) for key, value in option.changes.items()} for option in options]
-    keys = {key for change in changes for key, _ in change.items() ^ changes[0].items()}
-    return bool(keys) and all(any(fnmatchcase(key, pattern) for pattern in WORKLOAD_KEYS) for key in keys)
+    all_keys = {key for change in changes for key in change}
+    differing_keys = [key for key in all_keys if len({change.get(key) for change in changes}) > 1]
+    return bool(differing_keys) and all(map(_is_workload_key, differing_keys))
+
+
+def _is_workload_key(key: str) -> bool:
+    return any(fnmatchcase(key, pattern) for pattern in WORKLOAD_KEYS)
 
 
 def _name_of(plan: BaseDescription) -> str:

@@ -85,7 +85,10 @@ def optimum_report(
         advice=advice,
         plot=evaluation.plot,
         notes=[node_counts],
-        json_fields={"verdict": joined(f"{decision}.", node_counts, *advice, *summary.notes, evaluation.verdict)},
+        json_fields={
+            "title": evaluation.name,
+            "verdict": joined(f"{decision}.", node_counts, *advice, *summary.notes, evaluation.verdict),
+        },
         details=[evaluation._qualified_finding, *evaluation._note_texts],
         evaluation=evaluation,
         shows_checks=True,
