@@ -25,7 +25,7 @@ from scalemodel.plan.file.starters.template import title_line
         (b"a" * 1_000_000, "is not (valid TOML|a text file)"),
         (b"\0", "is not (valid TOML|a text file)"),
         (b"\xff", "is not (valid TOML|a text file)"),
-        (b"\x81", "is neither UTF-8"),
+        (b"\x81", "is not valid TOML in line 1"),
     ],
 )
 def test_invalid_or_oversized_toml_is_rejected(tmp_path, data, says):

@@ -45,7 +45,7 @@ An availability has many digits, and a default price per byte is shown with six,
 FORMS = ("--all", "--json")
 """Flags that show the same result in another form."""
 
-SHARED_METHODS = ("evaluate", "ask", "compare", "explore", "optimize", "pareto", "sensitivity")
+SHARED_METHODS = ("evaluate", "_ask", "compare", "explore", "optimize", "pareto", "sensitivity")
 
 REFUSALS = {
     "simulate": ["needs the plan of a whole system"],
@@ -219,7 +219,7 @@ def faults_of(path):
         for arguments in command_lines(str(path), isinstance(plan, SystemPlan), url):
             faults += _checked(" ".join(arguments).replace(str(path), path.name), command_faults, arguments)
         for (name, arguments, _), result in list(results.items()):
-            faults += _checked(f"{path.name}: {name}{arguments}", result_faults, result, name != "ask")
+            faults += _checked(f"{path.name}: {name}{arguments}", result_faults, result, name != "_ask")
     return faults
 
 

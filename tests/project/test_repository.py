@@ -15,10 +15,10 @@ from typing import Any
 import pytest
 import write_report
 import yaml
-from compatibility.archives import unpacked
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 from paths import ROOT, TEST_PLANS
+from stored.archives import unpacked
 
 from scalemodel.cli.first_plan import EXAMPLES
 from scalemodel.plan import read_plan

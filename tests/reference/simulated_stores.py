@@ -109,7 +109,7 @@ def _run(placed: Placed, gone: frozenset[int], work: np.ndarray, seed: int, requ
             nodes += group.members
             member_trips += group.trips
             groups.append(len(nodes))
-            ask.append(group._ask)
+            ask.append(group.ask)
             need.append(group.need)
         rows.append(len(ask))
     laws = np.array([law.quantile((np.arange(2**16) + 0.5) / 2**16) for law in (cluster.read_law, cluster.write_law)])

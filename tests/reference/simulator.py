@@ -101,7 +101,7 @@ def serve(
                     break
                 u -= kind.share
         asked = []
-        for j in range(kind._ask):
+        for j in range(kind.ask):
             if kind.ask < len(order):
                 other = j + ((draws.bits() >> 32) * (len(order) - j) >> 32)
                 order[j], order[other] = order[other], order[j]

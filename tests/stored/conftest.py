@@ -1,14 +1,14 @@
 """Every earlier release that this one is held to has a folder here."""
 
 import pytest
-from compatibility import stored
+from stored import releases
 
 
 @pytest.fixture(scope="module")
 def release(request, tmp_path_factory):
     """Return a copy of the folder, as a user of that release has it on disk."""
     folder = tmp_path_factory.mktemp(request.param.name)
-    stored.copy_release(request.param, folder)
+    releases.copy_release(request.param, folder)
     return folder
 
 

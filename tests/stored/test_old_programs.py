@@ -8,9 +8,9 @@ import tomllib
 import matplotlib as mpl
 import pytest
 import run_notebooks
-from compatibility.stored import RELEASES
 from matplotlib import pyplot
 from paths import ROOT
+from stored.releases import RELEASES
 from write_outputs import FENCE, written
 
 from scalemodel.plan.file.inputs.differences import flattened

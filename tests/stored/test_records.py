@@ -3,8 +3,8 @@
 import os
 import zipfile
 
-from compatibility import archives
-from compatibility.stored import RELEASES
+from stored import archives
+from stored.releases import RELEASES
 
 FILES = {
     "plan_keys.txt": b"workload.rate = 1\n",

@@ -8,8 +8,8 @@ import fakeredis
 import pandas as pd
 import pytest
 from click.testing import CliRunner
-from compatibility import stored
-from compatibility.stored import releases_with
+from stored import releases
+from stored.releases import releases_with
 
 from scalemodel import datasets, measured
 from scalemodel.cli import main
@@ -31,7 +31,7 @@ def load(path):
 @releases_with("placements.json")
 def test_placements_keep_every_key_where_it_was(release):
     for name, then in load(release / "placements.json").items():
-        now = stored.homes(restore(then.pop("state")))
+        now = releases.homes(restore(then.pop("state")))
         assert now == then, name
 
 
@@ -44,11 +44,11 @@ def test_maps_of_crush_and_tablets_say_the_same(release):
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.parametrize("release", stored.RELEASES, indirect=True, ids=lambda folder: folder.name)
+@pytest.mark.parametrize("release", releases.RELEASES, indirect=True, ids=lambda folder: folder.name)
 def test_every_plan_opens(release, tmp_path):
-    (recorded,) = (folder for folder in stored.RELEASES if release.name.startswith(folder.name))
+    (recorded,) = (folder for folder in releases.RELEASES if release.name.startswith(folder.name))
     plans = [release / path.relative_to(recorded) for path in recorded.rglob("*.toml")]
-    plans += stored.example_folder(recorded, tmp_path).glob("*.toml")
+    plans += releases.example_folder(recorded, tmp_path).glob("*.toml")
     assert plans
     for path in plans:
         assert read_plan(path).summary, path
@@ -348,17 +348,17 @@ def test_results_of_sysbench_are_read_as_they_were_meant(release):
     assert fitted["latency"]["write"]["p95"] == "15 ms"
 
 
-@pytest.mark.parametrize("target", stored.EXPORTS)
+@pytest.mark.parametrize("target", releases.EXPORTS)
 @releases_with("exports.json")
 def test_exports_keep_the_names_that_others_build_upon(release, target):
-    assert set(load(release / "exports.json")[target]) - set(stored.exported(target)) == set()
+    assert set(load(release / "exports.json")[target]) - set(releases.exported(target)) == set()
 
 
-@pytest.mark.parametrize("target", stored.SYSTEM_EXPORTS)
+@pytest.mark.parametrize("target", releases.SYSTEM_EXPORTS)
 @releases_with("system_exports.json")
 def test_exports_of_a_system_keep_their_names(release, target):
     names = load(release / "system_exports.json")[target]
-    assert set(names) - set(stored.exported(target, "stack.toml")) == set()
+    assert set(names) - set(releases.exported(target, "stack.toml")) == set()
 
 
 @pytest.mark.parametrize("place", ["SQLite", "Redis"])

@@ -5,14 +5,14 @@ import shutil
 
 import pandas as pd
 import pytest
-from compatibility import stored
-from compatibility.archives import contents
+from stored import releases
+from stored.archives import contents
 
 from scalemodel.sweep import read, sweep
 
 
 def releases_having(pattern):
-    folders = [folder for folder in stored.RELEASES if any(folder.glob(pattern))]
+    folders = [folder for folder in releases.RELEASES if any(folder.glob(pattern))]
     return pytest.mark.parametrize("origin", folders, ids=lambda folder: folder.name)
 
 
@@ -46,9 +46,9 @@ def test_every_folder_is_read_whole(origin, caplog):
 
 
 @pytest.mark.slow
-@releases_having(stored.EXAMPLE_SWEEPS)
+@releases_having(releases.EXAMPLE_SWEEPS)
 def test_the_finished_half_of_a_folder_is_read(origin, tmp_path):
-    manifests = list(stored.example_folder(origin, tmp_path).rglob("manifest.json"))
+    manifests = list(releases.example_folder(origin, tmp_path).rglob("manifest.json"))
     assert manifests
     for path in manifests:
         assert read(path.parent).to_dict("list") == {"x": [1], "is_stored": [True]}

@@ -2,7 +2,7 @@
 
     python tests/stored/write.py FOLDER CHECKOUT
 
-CHECKOUT is that of the release. FOLDER is the last of `stored.RELEASES`, and holds plans that use the release's new
+CHECKOUT is that of the release. FOLDER is the last of `releases.RELEASES`, and holds plans that use the release's new
 keys. It changes only at the end, when its files are packed.
 """
 
@@ -36,19 +36,19 @@ FIRST_PLANS = ("cassandra", "dynamodb", "elasticsearch", "etcd", "kafka", "postg
 
 def write(folder: Path, project: Path) -> None:
     """Write all files. The working directory is a copy of the folder, with the files of earlier releases."""
-    from compatibility import stored
+    from stored import releases
 
     _copy_programs(project, folder)
     for store in FIRST_PLANS:
         _run("init", str(folder / f"first_{store}.toml"), "--system", store)
     (folder / "fitted_log.toml").write_text(_run("fit", str(folder / "data" / "step_test.csv.gz")), encoding="utf-8")
     (folder / "fitted_traces.toml").write_text(_run("fit", "traces.json"), encoding="utf-8")
-    _write(folder / "exports.json", {target: stored.exported(target) for target in stored.EXPORTS})
-    system_exports = {target: stored.exported(target, "stack.toml") for target in stored.SYSTEM_EXPORTS}
+    _write(folder / "exports.json", {target: releases.exported(target) for target in releases.EXPORTS})
+    system_exports = {target: releases.exported(target, "stack.toml") for target in releases.SYSTEM_EXPORTS}
     _write(folder / "system_exports.json", system_exports)
     _write(
         folder / "placements.json",
-        {name: {"state": each.state(), **stored.homes(each)} for name, each in _placements()},
+        {name: {"state": each.state(), **releases.homes(each)} for name, each in _placements()},
     )
     _write(folder / "maps.json", _maps())
     _write(folder / "datasets.json", _datasets())
@@ -156,8 +156,8 @@ if __name__ == "__main__":
     packed, checkout = (Path(argument).resolve() for argument in sys.argv[1:3])
     with tempfile.TemporaryDirectory() as scratch, tempfile.TemporaryDirectory() as copy:
         sys.path[:0] = [str(HERE.parent), str(HERE.parent / "support"), copy]
-        from compatibility.archives import pack, unpack
-        from compatibility.stored import copy_release
+        from stored.archives import pack, unpack
+        from stored.releases import copy_release
 
         folder = Path(scratch, packed.name)
         unpack(packed, folder)

@@ -4,8 +4,7 @@ A plan describes a workload, a cluster and its targets. Load one from a file wit
 tables in Python with `Plan.of`.
 
 - `evaluate` checks the targets, and `compare` shows plans side by side.
-- `explore` compares designs at their minimum size, `optimize` finds the cheapest design, and `pareto` finds the
-  Pareto-optimal designs.
+- `explore` compares designs at their minimum size, `optimize` finds the cheapest, and `pareto` the Pareto-optimal ones.
 - `max_utilisation` finds the highest utilisation within a latency limit.
 - `simulate_scenarios` estimates the probability of meeting all targets under uncertain inputs, and `optimize_robust`
   finds the cheapest design for a required probability. `sensitivity` ranks the inputs by their effect.

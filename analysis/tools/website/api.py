@@ -220,7 +220,7 @@ def _results_page(guide: str, name_by_id: dict[int, str]) -> str:
     cluster_names = ("compare", *(question.method for question in QUESTIONS.values()))
     methods = {f"plan.{name}()": getattr(Plan, name) for name in cluster_names}
     methods["plan.evaluate().explain()"] = Evaluation.explain
-    system_names = ("evaluate", "optimize", "pareto", "tail_latency", "headroom", "recovery", "failures")
+    system_names = ("evaluate", "tail_latency", "headroom", "recovery", "failures")
     methods |= {f"plan.{name}() of a system": getattr(SystemPlan, name) for name in system_names}
     blocks = [_opening("Results of a plan", guide, ["plan"])]
     for call, method in methods.items():

@@ -115,7 +115,7 @@ def mysql(cpu):
 
 @pytest.mark.parametrize(("cpu", "is_oversized"), [("11%", True), ("45%", False)])
 def test_an_oversized_cluster_is_not_told_to_reserve_its_size(cpu, is_oversized):
-    text = " ".join(mysql(cpu).forecast()._details().split())
+    text = " ".join(mysql(cpu).forecast().full_text().split())
     assert ("look for a smaller size" in text, "Reserve 3 nodes" in text) == (is_oversized, not is_oversized)
     assert ("requests/s and 1.6 times today's data" in text) == is_oversized, "only then is the limit the disk's"
 
@@ -198,7 +198,7 @@ def test_own_hardware_has_no_certain_saving_and_no_free_disks():
     )
     assert list(plan.evaluate().recommended.tradeoffs) == ["the larger disks are not in the cost"]
     assert says(
-        " ".join(plan.forecast()._details().split()),
+        " ".join(plan.forecast().full_text().split()),
         snapshot("If you can rent nodes on demand at {} times the price, reserve"),
         "2.1",
     )

@@ -101,10 +101,10 @@ def check_alerts(prometheus):
     expected |= {("BucketMissing", f"{name} {rate}") for name in ("redis", "postgresql") for rate in (2, 10_000)}
 
     def firing():
-        alerts = [alert["labels"] for alert in prometheus._ask("alerts")["alerts"] if alert["state"] == "firing"]
+        alerts = [alert["labels"] for alert in prometheus.ask("alerts")["alerts"] if alert["state"] == "firing"]
         # The machine of the test may really be busy.
         return {(labels["alertname"], labels["plan"]) for labels in alerts if labels["alertname"] != "NodeTooBusy"}
 
     wait_until(lambda: firing() >= expected, "the load alerts")
     assert firing() == expected
-    assert {rule["health"] for group in prometheus._ask("rules")["groups"] for rule in group["rules"]} == {"ok"}
+    assert {rule["health"] for group in prometheus.ask("rules")["groups"] for rule in group["rules"]} == {"ok"}

@@ -1,9 +1,9 @@
 """An empty cache: against loads worked by hand, and the plan's own evaluation."""
 
 import pytest
-from compatibility.archives import unpacked
 from inline_snapshot import snapshot
 from paths import TEST_PLANS
+from stored.archives import unpacked
 from wording import starts_with
 
 from scalemodel.plan import Plan, read_plan

@@ -376,7 +376,7 @@ def test_a_comparison_of_an_index_has_the_words_of_its_store():
     ax = comparison.plot()
     failing, best, other = (" ".join(text.get_text().split()) for text in ax.get_yticklabels())
     assert ax.get_title(loc="left").startswith("Jobs")
-    assert failing == "replicas 1 (fails)"
+    assert failing == "replicas 1 (fails, can lose writes)"
     assert (best, other) == ("replicas 2 (best)", "replicas 3")
 
 

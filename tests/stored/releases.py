@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 import yaml
 from click.testing import CliRunner
-from compatibility.archives import unpacked
+from stored.archives import unpacked
 
 from scalemodel.cli import main
 from scalemodel.placement import Placement
