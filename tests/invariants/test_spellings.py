@@ -117,6 +117,7 @@ SYSTEMS = [
     SYSTEM | under("services.worker", calls=("db",), **{"pool.db": 4}),
     SYSTEM | under("workload.history", file="load.csv", per=60.0),
     RULED_STORE | under("workload.data_history", file="bytes.csv", unit=1000.0),
+    SYSTEM | {"regions": ("x",), "workload.regions.x": 1.0},
 ]
 OBSERVED_CLUSTERS = [
     SMALL | OBSERVED,
