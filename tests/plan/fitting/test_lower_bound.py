@@ -120,3 +120,12 @@ def test_arrivals_that_were_not_sustained_are_no_bound():
     fit = fit_plan(Measurement(rng.lognormal(np.log(0.04), 0.5, len(times)), times))
     assert fit.is_lower_bound
     assert fit.tables["cluster"]["capacity"] == pytest.approx(20 + 900 / 50, rel=0.1)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_busiest_seconds_of_a_steady_test_are_no_missed_step(seed):
+    rng = np.random.default_rng(seed)
+    times = np.cumsum(rng.exponential(1 / 100, 6000))
+    fitted = fit_plan(Measurement(rng.lognormal(np.log(0.01), 0.4, len(times)), times, label="GET /"))
+    assert fitted.tables["cluster"]["capacity_is_lower_bound"]
+    assert "but this plan" not in fitted.to_toml()

@@ -21,6 +21,7 @@ from ....measured.cpu_cost import format_duration
 from ....measured.load import Estimate, MeasuredLoad
 from ....measured.load_steps import load_steps, pauses_under_load
 from ....measured.runs import runs_of
+from ....measured.saturation import MAX_RATIO_WITHIN_STEP
 from ....workload import Trace
 from ...cluster_model.guesses import MIN_SLOWER_REQUESTS
 from ...cluster_model.state.state import Model, p99_seconds
@@ -395,11 +396,17 @@ class FittedNode(Shown):
                 continue  # the steps have only successes
             for step in load_steps(self.load, self._side_in_log(side), with_pauses=True):
                 measured = plan_percentiles(step.requests).get("p99")
-                planned = p99_seconds(model.under(step.throughput), f"{side}s")
+                planned = p99_seconds(model.under(self._load_of_step(step.throughput)), f"{side}s")
                 if measured and not 1 / MAX_STEP_ERROR <= planned / measured <= MAX_STEP_ERROR:
                     outcome = f"has {format_time(planned)}" if np.isfinite(planned) else "is overloaded"
                     fact = f"at {step.throughput:,.0f}/s, the {side} p99 was {format_time(measured)}"
                     yield f"{fact}, but this plan {outcome}"
+
+    def _load_of_step(self, throughput: float) -> float:
+        """Return the load at which the plan must reproduce a step. The step of a lower bound exceeds it by chance."""
+        served_rate = self.load._served_rate
+        is_step_of_bound = self.is_lower_bound and served_rate < throughput <= MAX_RATIO_WITHIN_STEP * served_rate
+        return served_rate if is_step_of_bound else throughput
 
     def _run_lines(self) -> list[str]:
         """Return a comment for each run, to compare with what the tool printed."""
