@@ -221,3 +221,20 @@ def test_the_zones_shrink_to_the_nodes(cluster, nodes, sizes):
     plan = Plan.of(system="cassandra", workload={"rate": 100}, cluster={"capacity": 1000, **cluster})
     design = with_parameters(plan, nodes=nodes).design
     assert (design.nodes, design.zones) == sizes
+
+
+@pytest.mark.parametrize("number", ["00", "18"])
+@pytest.mark.parametrize("rate", [15_000, 40_000])
+def test_the_first_answer_says_whether_a_pass_is_confirmed(notebook, tmp_path, number, rate):
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": rate, "peak": 2, "read_fraction": 0.7, "objects": 2e9, "object_bytes": 1000, "alpha": 0.5},
+        cluster={"nodes": 12, "zones": 3, "machine": "i4i.2xlarge"},
+        targets={"utilisation": 0.7, "tolerate": "zone"},
+    )
+    verdict = plan.evaluate()
+    assert (verdict.holds, verdict.confirmed) == (True, rate == 15_000)
+    plan.to_toml(tmp_path / "plan.toml")
+    fixed_size = {"sized": False} if number == "18" else {}
+    first_answer, *_ = notebook(number, plan=str(tmp_path / "plan.toml"), **fixed_size).values()
+    assert ("not confirmed" in first_answer) != verdict.confirmed

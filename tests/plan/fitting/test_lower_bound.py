@@ -129,3 +129,9 @@ def test_the_busiest_seconds_of_a_steady_test_are_no_missed_step(seed):
     fitted = fit_plan(Measurement(rng.lognormal(np.log(0.01), 0.4, len(times)), times, label="GET /"))
     assert fitted.tables["cluster"]["capacity_is_lower_bound"]
     assert "but this plan" not in fitted.to_toml()
+
+
+@pytest.mark.parametrize(("changes", "is_doubted"), [({}, True), ({"cluster.capacity": 100}, False)])
+def test_the_caveats_of_sized_options_name_the_bound(changes, is_doubted):
+    caveats = bounded(**TARGET).replace(**changes).compare(sized=True, replicas=[1, 3]).caveats
+    assert ("lower bound" in " ".join(caveats)) == is_doubted
