@@ -128,3 +128,11 @@ def test_page_1_takes_only_the_actions_that_fit():
     assert (short_count, len(roomy_page.assumptions)) == (MAX_ACTIONS, 10)
     assert long_count == 4
     assert len(full_page.assumptions) < 10
+
+
+def test_a_pass_that_is_not_confirmed_does_not_recommend_doing_nothing():
+    cluster = {"nodes": 12, "zones": 3, "machine": "i4i.2xlarge"}
+    plan = Plan.of(system="cassandra", workload={"rate": 100_000}, cluster=cluster, targets={"utilisation": "70%"})
+    verdict = plan.evaluate()
+    assert (verdict.holds, verdict.confirmed) == (True, False)
+    assert recommendation(verdict).startswith("Confirm the assumed defaults.")

@@ -75,7 +75,11 @@ def recommendation(verdict: Verdict[Any]) -> str:
         outlook = verdict._decision.outlook if verdict._decision.missed else None
         if outlook is not None and outlook.steps[1:] and outlook.fix_of(outlook.steps[-1]).change == option.change:
             return orders(outlook)
-        return NO_CHANGE if _needs_no_change(verdict) else f"{joined('Use', option.label, _deadline(verdict))}."
+        if not _needs_no_change(verdict):
+            return f"{joined('Use', option.label, _deadline(verdict))}."
+        if verdict._decision.unconfirmed:
+            return "Confirm the assumed defaults. If they hold, no change is needed."
+        return NO_CHANGE
     if any(check.met is None for check in verdict._decision.missed):
         return f"Add the inputs without which a target cannot be checked. {SEE_APPENDIX}"
     # There is neither a step nor an option. The advice says why, here or in the appendix.
