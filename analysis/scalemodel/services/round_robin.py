@@ -10,6 +10,7 @@ from .fork_join import dealt
 from .queueing import WorkerQueue, isolated_queue
 from .traffic import Arrivals
 
+MIN_LOG_GROWTH = 1e-12
 MAX_LOG_GROWTH = 50.0
 """Beyond this logarithm of the service time's transform at the decay rate of the wait, no call waits."""
 
@@ -82,5 +83,7 @@ def _geometric_ratio(utilisation: float, shape: float, scv: float) -> float:
 
     if excess(MAX_LOG_GROWTH) <= 0:
         return 0.0
-    log_growth = root(excess, 1e-12, MAX_LOG_GROWTH, 0.0, 1e-10)
+    if excess(MIN_LOG_GROWTH) >= 0:  # the load equals the capacity but for rounding, so the tail does not decay
+        return utilisation
+    log_growth = root(excess, MIN_LOG_GROWTH, MAX_LOG_GROWTH, 0.0, 1e-10)
     return min(decay_rate(log_growth) / math.expm1(log_growth), utilisation)
