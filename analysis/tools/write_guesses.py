@@ -13,10 +13,8 @@ def written() -> str:
 
 
 def _guesses_table() -> str:
-    lines = ["| name | default | range | key | how to measure it | always tried by |", "|---|---|---|---|---|---|"]
-    for name, guess in GUESSES.items():
-        questions = ", ".join(f"`{question}`" for question in guess.questions)
-        lines.append(f"| `{name}` | {guess.default} | {guess.range} | `{guess.key}` | {guess.measure} | {questions} |")
+    lines = ["| name | default | range | key |", "|---|---|---|---|"]
+    lines += [f"| `{name}` | {guess.default} | {guess.range} | `{guess.key}` |" for name, guess in GUESSES.items()]
     return "\n".join(lines) + "\n"
 
 

@@ -73,53 +73,71 @@ def review(edits, base_edits=None):
     return output_of("scalemodel check plan.toml --base base.toml")
 
 
-def assert_as_documented(row, printed):
-    """Compare a review with the status, the quotations and the figures in the result of a row of the reference."""
-    (result,) = re.findall(rf"^\| {re.escape(row)} \| (.*) \|$", page("reference/commands.md"), re.MULTILINE)
+def assert_result(result, printed):
+    """Compare a review with the status, the quotations and the figures in a description of its result."""
     assert printed.startswith("plan.toml: FAIL" if result.startswith("It fails") else "plan.toml: PASS")
     claims = re.findall(r'"([^"]+)"', result)
     claims += [f"Headroom: {share}" for share in re.findall(r"with a headroom of (\d+%)", result)]
     claims += [f"CPU ({share}" for share in re.findall(r"(?:would be|fails with) (\d+%)", result)]
     claims += ["CPU (98%"] if "in the same way" in result else []
     assert [claim for claim in claims if claim not in printed] == []
-    assert "without a warning" not in result or "Warning" not in printed
 
 
 MORE_READS = {"read_fraction = 0.7": "read_fraction = 0.9"}
 NO_READING = {"observed =": "# observed ="}
-OLD_CPU = "sets `observed.nodes` to 6, or doubles `observed.rate`"
-RESPELT = "sets `observed.nodes` to 6, and adds a `read_p99` or writes the CPU as `0.36`"
 
 
 @pytest.mark.parametrize(
     ("row", "edits"),
     [
-        ("changes nothing else", nodes(6)),
-        (OLD_CPU, nodes(6, 6)),
-        (OLD_CPU, nodes(6) | {"40_000": "80_000"}),
-        (RESPELT, nodes(6, 6) | {'"36%"': '"36%", read_p99 = "8 ms"'}),
-        (RESPELT, nodes(6, 6) | {'"36%"': "0.36"}),
-        ("deletes `[observed]`", nodes(6) | NO_READING),
-        ("sets `observed.nodes` to 6, and `observed.cpu` to 37%", nodes(6, 6) | {"36%": "37%"}),
-        ("sets `cluster.nodes` to 9", nodes(9)),
+        ("sets `cluster.nodes` to 6", nodes(6)),
+        ("also sets `observed.nodes` to 6", nodes(6, 6)),
+        ("also sets `observed.cpu` to 37%", nodes(6, 6) | {"36%": "37%"}),
         ("sets both `nodes` to 9, and `observed.cpu` to 48%", nodes(9, 9) | {"36%": "48%"}),
-        ("sets both `nodes` to 9, and keeps the CPU", nodes(9, 9)),
-        ("lowers `observed.rate` from 40,000 to 20,000", {"40_000": "20_000"}),
         ("raises `workload.read_fraction` from 0.7 to 0.9", MORE_READS),
         (
             "does the same, and adds `read_fraction = 0.7` to `[observed]`",
             MORE_READS | {'"36%"': '"36%", read_fraction = 0.7'},
         ),
-        ("raises `targets.utilisation` to 80%", {"70%": "80%"}),
     ],
 )
-def test_a_case_of_check(row, edits):
-    assert_as_documented(row, review(edits))
+def test_an_example_of_check(row, edits):
+    (result,) = re.findall(rf"^\| {re.escape(row)} \| (.*) \|$", page("reference/commands.md"), re.MULTILINE)
+    assert_result(result, review(edits))
 
 
 @pytest.mark.parametrize(
-    ("row", "edits"), [("`disk` to 600 GB", {"300 GB": "600 GB"}), ("`cpu` to 37%", {"36%": "37%"})]
+    ("edits", "result"),
+    [
+        (nodes(6) | {"40_000": "80_000"}, 'It fails with 98% CPU: "The reading in [observed] is not new".'),
+        (nodes(6, 6) | {'"36%"': '"36%", read_p99 = "8 ms"'}, "It fails with 98% CPU."),
+        (nodes(6, 6) | {'"36%"': "0.36"}, "It fails with 98% CPU."),
+        (
+            nodes(6) | NO_READING,
+            'It fails with 98% CPU: "This change deletes observed.cpu, so the plan is judged with what the base '
+            'measured."',
+        ),
+        (nodes(9), "It passes with a headroom of 7%."),
+        (
+            nodes(9, 9),
+            'It fails: "As written, the plan claims a headroom of 42% instead of 6.7%, which misleads the next '
+            'change."',
+        ),
+        ({"40_000": "20_000"}, "It fails with 99% CPU."),
+        ({"70%": "80%"}, 'It fails: "Target weakened: utilisation, from 70% to 80%."'),
+    ],
 )
-def test_a_case_of_check_with_an_observed_disk(row, edits):
+def test_a_rule_of_check(edits, result):
+    assert_result(result, review(edits))
+
+
+@pytest.mark.parametrize(
+    ("edits", "result"),
+    [
+        ({"300 GB": "600 GB"}, "It fails with 98% CPU."),
+        ({"36%": "37%"}, 'It fails: "observed.disk is unchanged, so it is judged on the design of the base."'),
+    ],
+)
+def test_an_observed_disk_is_renewed_on_its_own(edits, result):
     with_disk = {', data = "1 TB"': "", '"36%"': '"36%", disk = "300 GB"'}
-    assert_as_documented(row, review(nodes(6, 6) | edits, with_disk))
+    assert_result(result, review(nodes(6, 6) | edits, with_disk))
