@@ -54,7 +54,7 @@ def main() -> int:
         parser.error(f"there is no notebook {absent[0]}")
     for path in paths:
         if lacking := missing(path):
-            print(f"{path.name}: skipped, as it needs the data set {', '.join(lacking)} (see docs/notebooks.md)")
+            print(f"{path.name}: skipped, as it needs the data set {', '.join(lacking)} (see notebooks/README.md)")
     ready = [path for path in paths if not missing(path)]
     PICTURES.mkdir(exist_ok=True)
     return 1 if notebooks.refresh(ready, store) else 0

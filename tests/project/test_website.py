@@ -112,7 +112,7 @@ def test_attributes_that_share_a_description_have_an_entry_each(site):
 @pytest.mark.slow
 def test_the_gallery_has_a_thumbnail_for_each_notebook(site):
     folder, pages = site
-    links = pages[folder / "notebooks.html"].links
+    links = [link.removeprefix("../") for link in pages[folder / "notebooks" / "README.html"].links]
     assert [path.stem for path in ROOT.glob("notebooks/*.ipynb") if f"_images/{path.stem}.png" not in links] == []
 
 

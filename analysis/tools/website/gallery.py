@@ -11,29 +11,28 @@ from .pages import ROOT, toctree, with_site_links, write
 NOTEBOOKS = ROOT / "notebooks"
 
 LINK = re.compile(r"\]\((\w+)\.ipynb\)")
+PLAN_LINK = re.compile(r"\[[^]]+\]\([^)]+\.toml\)")
 
 CARD = """:::{{grid-item-card}} {title}
-:img-top: notebooks/pictures/{name}.png
+:img-top: pictures/{name}.png
 :img-alt: The main figure of the notebook
-:link: notebooks/{name}
+:link: {name}
 :link-type: doc
 :link-alt: {title}
 :::
 """
 
-HOW_TO_RUN = "These are stored outputs. To change them, [run the notebook](../notebooks.md#run-them-for-your-plan)."
+HOW_TO_RUN = "These are stored outputs. To change them, [run the notebook](README.md#run-them-for-your-plan)."
 
 
 def write_gallery(sources: Path) -> None:
-    """Write the notebooks and their thumbnails into the sources of the site, and add their cards to its page."""
+    """Write the notebooks and their thumbnails into the sources of the site, and put their cards on their README."""
     shutil.copytree(NOTEBOOKS / "pictures", sources / "notebooks" / "pictures", dirs_exist_ok=True)
     for path in sorted(NOTEBOOKS.glob("*.ipynb")):
         write(sources / "notebooks" / path.name, nbformat.writes(_for_reading(path, sources)))
-    page = sources / "notebooks.md"
-    opening, *own_sections = page.read_text(encoding="utf-8").split("\n## ")
-    _, *listed_sections = (NOTEBOOKS / "README.md").read_text(encoding="utf-8").split("\n## ")
-    card_sections = [_as_cards(section) for section in listed_sections if LINK.search(section)]
-    write(page, "\n## ".join([opening, *card_sections, *own_sections]) + toctree(["notebooks/README"]))
+    page = sources / "notebooks" / "README.md"
+    sections = page.read_text(encoding="utf-8").split("\n## ")
+    write(page, "\n## ".join(_as_cards(section) if LINK.search(section) else section for section in sections))
 
 
 def _for_reading(path: Path, sources: Path) -> nbformat.NotebookNode:
@@ -50,7 +49,9 @@ def _as_cards(section: str) -> str:
     names = LINK.findall(section)
     cards = "\n".join(CARD.format(title=_title(name), name=name) for name in names)
     grid = f"::::{{grid}} 1 2 2 3\n:gutter: 3\n:class-container: gallery\n\n{cards}::::\n"
-    return f"{heading}\n\n{grid}" + toctree([f"notebooks/{name}" for name in names])
+    plans = ", ".join(dict.fromkeys(PLAN_LINK.findall(section)))
+    downloads = f"\nExample plans: {plans}.\n" if plans else ""
+    return f"{heading}\n\n{grid}{downloads}" + toctree(names)
 
 
 def _title(name: str) -> str:
