@@ -105,7 +105,10 @@ def test_a_ring_lists_thousands_of_replicas():
 
 LONG_RUNS = {
     "plan.toml": ["{newlines}x", 'selector = "{spaces}!"', 'selector = "a{{{spaces}!"'],
-    "prices.csv": ["machine,vcpu,memory_gib,price,{brackets}\nsmall,4,16,1000 {brackets},1"],
+    "prices.csv": [
+        "machine,vcpu,memory_gib,price,{brackets}\nsmall,4,16,1000 {brackets},1",
+        "machine,vcpu,memory_gib,price\nsmall,4,16,1000 ({digits}",
+    ],
     "traffic.csv": [
         f"time,{{{run}}}\n2025-01-01,1\n2025-01-02,1" for run in ("letters", "colons", "brackets", "spaces")
     ],
@@ -115,7 +118,7 @@ LONG_RUNS = {
 
 @pytest.mark.parametrize(("name", "template"), [(name, text) for name, texts in LONG_RUNS.items() for text in texts])
 def test_a_long_run_of_one_character_is_read_or_refused(tmp_path, name, template):
-    characters = {"newlines": "\n", "spaces": " ", "brackets": "(", "letters": "a", "colons": ":"}
+    characters = {"newlines": "\n", "spaces": " ", "brackets": "(", "letters": "a", "colons": ":", "digits": "1"}
     folder = write_plans(tmp_path)
     text = template.format(**{run: RUN * character for run, character in characters.items()})
     plan = {"prices.csv": "prices", "traffic.csv": "history", "nodes.csv": "listing"}.get(name, "plan")

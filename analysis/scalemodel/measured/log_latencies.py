@@ -54,7 +54,7 @@ def _usual_matches(pattern: str, examples: list[str]) -> list[re.Match[str]]:
 
 def _has_inner_times(examples: list[str]) -> bool:
     """Return whether most lines have one of nginx's times before their end."""
-    without_last_number = pa.array([re.sub(r"[\d.]+\s*$", "", text) for text in examples], pa.string())
+    without_last_number = pa.array([text.rstrip().rstrip("0123456789.") for text in examples], pa.string())
     return bool(2 * np.isfinite(_longest_time(1.0, without_last_number)).sum() > len(examples))
 
 

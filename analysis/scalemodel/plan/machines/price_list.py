@@ -304,7 +304,7 @@ def _check_one_currency(table: Table, price_header: str, rows: Iterable[Mapping[
     first_prices: dict[frozenset[str], str] = {}
     for row in rows:
         cell = normalised(row[price_header])
-        price = re.sub(r"\([^)]*\d[^)]*\)", "", cell)  # such a remark can convert the price
+        price = re.sub(r"\([^()\d]*+\d[^()]*+\)", "", cell)  # such a remark can convert the price
         sources = (price, row.get(currency_header, ""), price_header)
         if re.search(r"\d", price) and (source := next(filter(_currencies, sources), "")):
             first_prices.setdefault(_currencies(source), cell if source == price else f"{cell} ({source})")
