@@ -81,7 +81,9 @@ def test_each_mark_says_whether_its_figure_is_within_the_limit(kind, seed):
             assert check.met == (
                 check.value >= check.target.limit if is_availability else check.value <= check.target.limit
             )
-        assert evaluation.holds == all(check.met for check in checks) == (figure <= limit)
+        # Long pauses can also use up the 100 connections that PostgreSQL accepts by default.
+        has_connections = all(check.met for check in checks if check.target.metric.name == "connections")
+        assert evaluation.holds == all(check.met for check in checks) == (figure <= limit and has_connections)
         assert evaluation.holds == (evaluation.headroom >= 0)
         assert evaluation.holds == holds(evaluation._decision.planned), "a search judges the plan differently"
 
