@@ -13,8 +13,8 @@ def written() -> str:
 
 
 def _policy_table() -> str:
-    rows = (f"| `{row['policy']}` | {row['what']} | {row['paper']} |\n" for row in catalogue().to_dict("records"))
-    return "| policy | rule | source |\n|---|---|---|\n" + "".join(rows)
+    rows = (f"| `{row['policy']}` | {row['what']} |\n" for row in catalogue().to_dict("records"))
+    return "| policy | rule |\n|---|---|\n" + "".join(rows)
 
 
 if __name__ == "__main__":
