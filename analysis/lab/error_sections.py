@@ -46,13 +46,13 @@ CAPACITY = """\
 ## Benchmarks and load tests
 
 `./dev measure node_capacity` predicts the capacity of one core for objects of 10 kB, and then saturates it. `bench`
-measures at 1 kB (or 4 kB) and 100 kB.
+measures at 1 kB (or 4 kB) and 100 kB. Each cell is the error of the prediction.
 
 {table}
 
-A benchmark with small objects can overestimate the write capacity for large ones.
-PostgreSQL stores values above 2 kB separately, so benchmark it with 4 kB or more if your objects are large.
-The rows of the regression leave out the base load, as the p5 of a fit does. Run the regression on busy nodes.
+A benchmark with small objects can overestimate the write capacity for large ones. PostgreSQL stores values above 2 kB
+separately, so benchmark it with 4 kB or more if your objects are large. The rows of the regression leave out the CPU of
+an idle node, as the p5 of a fit does. Run the regression on busy nodes.
 
 For wrk, ab, redis-benchmark and pgbench, `fit` reads the rate to within 0.5% of what the tool prints,
 and the p50 and p99 to within 5% (`tests/measured/test_real_sweeps.py`). A full pool of 10 connections to PostgreSQL

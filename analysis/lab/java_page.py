@@ -13,58 +13,57 @@ from .latency_page import markdown_table
 CASSANDRA = """\
 ## Cassandra
 
-`./dev measure cassandra` runs {release} on two shared cores, three times per figure. The plan gets the p50, p90
-and p99 at ONE. Cells have the measured p50/p99 in ms. The slow network takes 20 ms
-per round trip. Slow storage has a p50 of 20 ms and a p99 of 100 ms. Pauses stop each process for 200 ms, 3% of the
-time.
+`./dev measure cassandra` runs {release} on two shared cores, three times per figure.
+
+**Latency.** A plan is given the latency at ONE, and predicts the p50/p99 in ms at other levels. The slow network takes
+20 ms per round trip. Slow storage has a p50 of 20 ms and a p99 of 100 ms. Pauses stop each process for 200 ms, 3% of
+the time. No constant of the model was fitted to five replicas.
 
 {levels}
 
-The predictions use the recorded readings. No constant was fitted to five replicas.
-**Writes are the largest misses**, so observe them at the level that you use.
-With slow storage, a write at ONE hides the replicas' tail. With fast storage and network, the
-median is too high.
+The largest errors are those of writes, so observe writes at the consistency level that you use.
 
-This is the read p99 in ms under pauses, with a speculative read after 20 ms:
+**Speculative reads.** This is the read p99 in ms under pauses, with a speculative read after 20 ms.
 
 {speculation}
 
-The ring has six nodes in three racks, and is new in each run. Stale reads are counted 10 ms after a slow write.
+**The ring.** Each run has a new ring of six nodes in three racks. Stale reads are counted 10 ms after a slow write.
 
 {ring}
 
-In a failure, the busiest of these six nodes does the following multiple of its healthy work. All cells are from one
-ring. The lost node is the one that shares the most keys with another. CPU times are the medians of three runs under
-bursts of 600 requests, and are compared within one window. Requests that trickle in can hide the rise.
+**Failures.** The table shows the work of the busiest of these six nodes, as a multiple of its work before the failure.
+The failed node is the one that shares the most keys with another. CPU times are measured under bursts of 600 requests.
 
 {failures}
 
-Five replicas were not used to tune the model. Their healthy nodes served quorum reads unevenly, so a failure
-added less than predicted. Replaying the hints for 80 MB of missed writes took {replay} s.
+With five replicas, the healthy nodes served quorum reads unevenly, so a failure added less than predicted.
+Replaying the hints for 80 MB of missed writes took {replay} s.
 
-On five nodes with flushes and compaction running, a write of 1 kB took the following CPU time. The nodes ran without
-the optimising compiler, on a busy machine. In [Microsoft's test](../../data/published_replication.csv), a write
-to one replica cost 0.60 times as much as one to three, and a write to five 1.70 times.
-The model's cost of one replica was chosen between the two sources, and that of five
-is 15% below Microsoft's. A plan therefore [treats the cost as a range](../reference/verdicts.md#guesses).
+**The CPU time of a write.** Five nodes received writes of 1 kB, with flushes and compaction running, and without the
+optimising compiler. [Microsoft's test](../../data/published_replication.csv) found higher ratios: 0.60 for one replica,
+and 1.70 for five. The model's cost of one replica was chosen between the two sources, and a plan treats the cost of
+another replication factor as uncertain.
 
 {write_costs}"""
 
 KAFKA = """\
 ## Kafka
 
-`./dev measure kafka` runs {release} in the same way. The plan gets the latency at `acks=1`, and predicts it for
-`acks=all`. A quiet partition receives 3 messages per second. The last two rows were not used to tune the model.
+`./dev measure kafka` runs {release} in the same way.
+
+**Latency.** A plan is given the latency at `acks=1`, and predicts it for `acks=all`. A quiet partition receives 3
+messages per second. The last two rows were not used to tune the model.
 
 {acks}
 
-Topics have 36 partitions. Segments and copies are scaled down to megabytes. Kafka used nine tenths of its throttle.
+**Partitions.** Each topic has 36 partitions, and the data is scaled down to megabytes. In the catch-up, Kafka used nine
+tenths of its throttle.
 
 {partitions}
 
-These are the bytes that the busiest of six brokers sends, as a multiple of the ingest, with two consumer groups. Each
-cell is the median of seven sets of topics in their worst failure. A broker or rack that is *back* does not lead yet.
-Five replicas were not used to tune the model.
+**Failures.** The table shows the bytes that the busiest of six brokers sends to followers and two consumer groups, as a
+multiple of the ingest. Each cell is the median of seven sets of topics in their worst failure. A broker or rack that is
+*back* does not lead yet. Five replicas were not used to tune the model.
 
 {failures}"""
 

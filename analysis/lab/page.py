@@ -46,9 +46,10 @@ range of the runs.
 
 OBSERVED_LIMITS = """
 On these servers, a request costs less CPU at a higher load, probably because of batching and fewer wake-ups.
-On large MySQL servers with hyperthreads it costs more, and a store can saturate below its CPU target. These are the
-sizes for 70% CPU from one reading. The counts come from 41 published series of CPU against load, and three of our own.
-The published ones are not in this repository.
+On large MySQL servers with hyperthreads it costs more, and a store can saturate below its CPU target.
+
+The next table shows how often one reading gives the right cluster size for 70% CPU. It covers three of our own series
+of CPU against load, and 41 published ones that are not in this repository.
 
 | observed CPU | readings | within 10% | too few nodes | too many |
 |---|---|---|---|---|
@@ -81,23 +82,21 @@ def section(results: Path = RESULTS) -> str:
             "In a clone, `./dev measure` records the predictions, and then starts real servers and measures them.",
             f"{near} of {len(table)} figures are within {FAR:.0%}, and {agree} of {len(rows)} behaviours match.",
             "These counts leave out [latency under load](latency.md#latency-under-load).",
-            "[Notebook 80](../../notebooks/80_why_believe_it.ipynb) shows the errors; `data/measured/` has the data.",
-            "A positive error is an overestimate. Unless a section says otherwise, predictions are in parentheses.",
+            "[Notebook 80](../../notebooks/80_why_believe_it.ipynb) shows the errors. `data/measured/` has the data,",
+            "with a remark on each large difference. In the tables, a figure in parentheses is the prediction.",
             "",
             f"Besides [Cassandra](#cassandra) and [Kafka](#kafka), the clusters are {', '.join(clusters)}.",
-            "The members of these are 100 ms apart, and are stopped with SIGKILL. The client is next to the",
-            "leader, or next to another member. `data/measured/rules/` records who responds, the round trips, the lost",
-            "writes, and what is served without a member, a zone or a majority.",
-            f"The errors of the failover times range from {failover_errors}.",
+            "Their members are 100 ms apart, and are stopped with SIGKILL. The behaviours are which member responds,",
+            "the round trips, the lost writes, and what is served without a member, a zone or a majority.",
+            f"The errors of the failover times range from {failover_errors}. A positive error is an overestimate.",
             "",
             "The small system has a service, a cache, a store and a queue:",
             "",
             *_system([row for row in rows if row["store"] == "A small system"], numbers),
             "",
-            "Large differences occur in failover times, which are random and have few samples, and in",
-            "latencies that include disk writes. `che` overrates LFU, because Redis forgets the counts of",
-            "evicted keys. NATS JetStream forwards a read to any replica, while the model assumes the nearest one.",
-            "The `remark` column in `data/measured/` explains each difference.",
+            "The largest differences are in failover times, which are random and have few samples, and in latencies",
+            "that include disk writes. The model also overrates Redis's LFU, and assumes that NATS JetStream reads",
+            "from the nearest replica, although any replica can respond.",
         ]
     )
 

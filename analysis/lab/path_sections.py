@@ -15,9 +15,8 @@ replay in bytes of the server's default access log.
 
 {table}
 
-Mixed traffic has the ranges too, and two sites with the same paths. 4% of its requests are POSTs, 8% must not be
-stored, and 3% are for missing pages. **A log overrates such traffic**, because it does not show `no-store`, and nginx's
-does not name the site. Only the POSTs are known to miss.
+Mixed traffic adds a second site with the same paths, POSTs (4%), responses with `no-store` (8%) and missing pages (3%).
+**A log overrates such traffic**, because it does not show `no-store`, and nginx's log does not name the site.
 [Filter the log](../guides/caches.md#leave-out-what-the-cache-does-not-store) before you size a cache from it."""
 
 BALANCERS = """\

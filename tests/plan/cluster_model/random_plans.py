@@ -3,6 +3,10 @@
 python tests/plan/cluster_model/random_plans.py                               # 200 plans over all stores
 python tests/plan/cluster_model/random_plans.py --store redis --plans 20      # a table of their values
 python tests/plan/cluster_model/random_plans.py --store redis --number 7      # one plan, with its tables
+
+Some differences come from the simulation. It fails only one region, whereas the model takes the worst region for each
+figure. Random hot keys change the busiest node by up to 10%. With 200,000 requests, the p99 of a busy server varies by
+15% between runs. No plan has Kafka partitions.
 """
 
 import argparse
