@@ -213,8 +213,6 @@ def _store_section(store: Store) -> str:
         rules = [rule for rule in rules if (rule.key, rule.value) not in inherited]
         quotas = tuple(quota for quota in quotas if quota not in parent.quotas)
         caveats = [caveat for caveat in caveats if caveat not in (parent.caveat, parent.price_caveat)]
-    if versions := dict.fromkeys(rule.measured for rule in rules if rule.measured):
-        sentences.append(f"✓ marks what was [measured](../models/real-servers.md) with {' and '.join(versions)}.")
     rows = [*_rule_rows(rules), *map(_quota_row, quotas)]
     text = "\n".join(filter(None, [*sentences, *caveats])) + "\n"
     return f"{text}\n{_table(('default', 'reason'), rows)}" if rows else text
@@ -244,11 +242,10 @@ def all_rules(store: Store) -> Iterator[Rule]:
 def _rule_rows(rules: list[Rule]) -> Iterator[tuple[str, str]]:
     """Yield a row for each run of rules with the same reason."""
     previous_source = ""
-    for (reason, source, version), run in groupby(rules, lambda rule: (rule.why, rule.source, rule.measured)):
+    for (reason, source), run in groupby(rules, lambda rule: (rule.why, rule.source)):
         is_repeated = source == previous_source and source != ASSUMED and not URL.fullmatch(source)
         previous_source = source
-        citation = _cited(reason, "same source" if is_repeated else source)
-        yield ", ".join(map(_default_text, run)), citation + (" ✓" if version else "")
+        yield ", ".join(map(_default_text, run)), _cited(reason, "same source" if is_repeated else source)
 
 
 def _default_text(rule: Rule) -> str:

@@ -1,11 +1,11 @@
 """Amazon DynamoDB: managed partitions, each with its own throughput limits.
 
-- Shards: the hash of the partition key selects a partition of up to 10 GB, with three replicas in three zones.
+- Shards: the hash of the partition key selects a partition.
 - Requests: the partition's leader handles writes and waits for one other replica. Reads are eventually consistent by
   default, and any replica serves them.
 - Failover: the service replaces a failed leader automatically.
-- Limits: 1,000 write units and 3,000 read units per second per partition. A write unit is 1 KiB and a read unit is
-  4 KiB, both rounded up per item. An eventually consistent read costs half a unit.
+- Limits: the read and write units of a partition. Units are rounded up per item, and an eventually consistent read
+  costs half a unit.
 - Regions: each region of a global table accepts its own writes and applies those of all other regions.
 - Billing: capacity provisioned for the peak, or per request with `cluster.pricing = "on-demand"`.
 - Growth: the service splits partitions by size and by load. A single item is limited to one partition's throughput.

@@ -5,8 +5,7 @@
   a read after the leader has confirmed its leadership with a majority. In Consul, the leader serves reads without that
   check. In ZooKeeper, any server serves reads from its own copy, which may be stale.
 - Failover: a majority elects a new leader. Without a majority, writes and linearizable reads fail.
-- Limits: every member stores every write, so the slowest disk in the majority sets the pace. The etcd database quota
-  is 2 GiB by default, and the suggested maximum is 8 GiB.
+- Limits: every member stores every write, so the slowest disk in the majority sets the pace.
 - Growth: more members tolerate more failures, but add no write throughput or storage.
 """
 

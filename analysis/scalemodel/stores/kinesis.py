@@ -3,8 +3,8 @@
 - Shards: the hash of a record's partition key selects a shard.
 - Limits per shard: 1 MB/s and 1,000 records/s for writes, and 2 MB/s for reads, shared by all consumer groups. A group
   with enhanced fan-out has its own 2 MB/s and does not count towards that limit.
-- Limits per stream: records of 1 MiB, which can be raised to 10 MiB for occasional large records, and 20 groups with
-  enhanced fan-out (https://docs.amazonaws.cn/kinesis/latest/APIReference/API_RegisterStreamConsumer.html).
+- Limits per stream: 20 groups with enhanced fan-out
+  (https://docs.amazonaws.cn/kinesis/latest/APIReference/API_RegisterStreamConsumer.html).
 - Lag: a record waits for the consumer's next poll. The Kinesis Client Library polls once per second by default, and a
   shard allows 5 polls per second (https://docs.aws.amazon.com/streams/latest/dev/kinesis-low-latency.html). Enhanced
   fan-out pushes records in 70 ms on average (https://docs.aws.amazon.com/streams/latest/dev/enhanced-consumers.html).

@@ -1,11 +1,10 @@
 """Google Spanner: splits of the key space, which the service spreads over the nodes of an instance.
 
-- Shards: the service creates splits by size and load, and keeps three replicas of each split in three zones. Each
-  node of an instance provides capacity in all three zones.
+- Shards: the service creates splits by size and load. Each node of an instance provides capacity in all three zones.
 - Requests: the leader of a split handles writes and waits for a majority. Any replica serves a read after checking
   with the leader that it is up to date.
 - Failover: the replicas of a split elect a new leader, provided that a majority is up.
-- Limits: 22,500 reads or 3,500 writes per second per node.
+- Limits: the reads and writes per second of a node.
 - Growth: one node at a time, or 100 processing units (a tenth of a node) below one node. A single row does not get
   faster.
 """
