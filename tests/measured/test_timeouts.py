@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from paths import GOLDEN
 
-from scalemodel.measured import Measurement, read
+from scalemodel.measured import Measurement, read, together
 from scalemodel.measured.timeouts import with_timeouts
 from scalemodel.plan import fit_plan
 from scalemodel.plan.questions.load_tests.fitted_percentiles import plan_percentiles
@@ -158,3 +158,29 @@ def test_timeouts_of_k6_without_any_time_have_its_default_and_not_the_slowest_su
     latency = fit_plan(read(tmp_path / "k6.txt")).tables["latency"]["read"]
     assert latency["p99"] == pytest.approx(60, rel=0.02)
     assert latency["p50"] == pytest.approx(np.median(QUICK[:2000]), rel=0.1)
+
+
+def k6_iteration(lines, end, ms):
+    return list(lines([(end, ms, 0)]))[-1].replace("http_req_duration", "iteration_duration")
+
+
+@pytest.mark.parametrize("lines", [k6_csv, k6_json])
+@pytest.mark.parametrize(
+    ("logged_ms", "iteration_ms", "timeout"),
+    [(0, 2500, 2.5), (0, 200_000, 60), (2000, 2500, 2), (0, None, 60)],
+    ids=["short script", "long script", "logged time", "interrupted iterations"],
+)
+def test_a_timeout_of_k6_took_no_longer_than_its_iteration(tmp_path, lines, logged_ms, iteration_ms, timeout):
+    """With a timeout of 2 s and a sleep of 0.5 s, k6 1.2.3 logs requests of 0 ms in iterations of 2.5 s."""
+    log = list(lines([]))
+    for number in range(2000):
+        end = 1_800_000_000 + number / 50
+        is_timeout = number >= 1900
+        request = (end, logged_ms, 1050) if is_timeout else (end, 1e3 * QUICK[number], 0)
+        log.append(list(lines([request]))[-1])
+        if iteration_ms or not is_timeout:
+            log.append(k6_iteration(lines, end, iteration_ms if is_timeout else 500 + request[1]))
+    (tmp_path / "k6.txt").write_text("\n".join(log) + "\n", encoding="utf-8")
+    fit = fit_plan(together([read(tmp_path / "k6.txt")]))
+    assert fit.load.everything.requests == 2000
+    assert with_timeouts(fit.load.measured).percentile(0.99)[0] == pytest.approx(timeout, rel=0.02)

@@ -30,6 +30,9 @@ from .timeouts import UNLOGGED_TIME
 DURATION_METRIC = "http_req_duration"
 USERS_METRIC = "vus"
 
+ITERATION_METRIC = "iteration_duration"
+"""A timeout may log 0 ms, but it took no longer than its iteration, which k6 logs after it."""
+
 TIMEOUT_CODES = ("1050", "1211")
 """The values of `error_code` for a request that timed out, and for a connection that did."""
 
@@ -91,6 +94,7 @@ def _read_csv(file: File) -> Iterator[Rows]:
     value_column = table.column("metric_value")
     code_column = table.find("error_code")
     users = _UserCounts()
+    has_timed_out = False
     to_seconds = time_reader(table, time_column)
     for block in table.blocks(
         numbers=[value_column],
@@ -99,8 +103,9 @@ def _read_csv(file: File) -> Iterator[Rows]:
     ):
         metric_names = block[metric_column].dictionary.to_pylist()
         codes = block[metric_column].indices.to_numpy(zero_copy_only=False)
-        is_users, is_request = (
-            codes == (metric_names.index(key) if key in metric_names else -1) for key in (USERS_METRIC, DURATION_METRIC)
+        is_users, is_request, is_iteration = (
+            codes == (metric_names.index(key) if key in metric_names else -1)
+            for key in (USERS_METRIC, DURATION_METRIC, ITERATION_METRIC)
         )
         latency = block[value_column][is_request] * ms
         if len(latency):
@@ -116,6 +121,9 @@ def _read_csv(file: File) -> Iterator[Rows]:
             if code_column:
                 error_codes = block[code_column].filter(request_mask).cast(pa.string())
                 is_timeout = np.asarray(pc.is_in(error_codes, pa.array(TIMEOUT_CODES)))
+            if is_timeout.any() and not has_timed_out:
+                has_timed_out = True
+                is_iteration[: np.flatnonzero(is_request)[is_timeout][0]] = False
             yield Rows(
                 *_latency_bounds(latency, is_timeout),
                 time=start_times,
@@ -124,13 +132,16 @@ def _read_csv(file: File) -> Iterator[Rows]:
                 concurrency=concurrency,
                 step=float(in_whole_seconds),
             )
+        if has_timed_out:
+            file.max_timeout = np.fmax.reduce(block[value_column][is_iteration] * ms, initial=file.max_timeout)
 
 
 def _read_json(file: File) -> Iterator[tuple[float, str, bool, str, float, bool]]:
     metric_pattern = re.compile(rf'"metric":\s*"(?:{DURATION_METRIC}|{USERS_METRIC})"')
     users = np.nan
+    has_timed_out = False
     for line_number, line in enumerate(file.lines(), 1):
-        if not metric_pattern.search(line) and line.endswith("}"):
+        if not (metric_pattern.search(line) or (has_timed_out and ITERATION_METRIC in line)) and line.endswith("}"):
             continue
         try:
             record = json.loads(line)
@@ -140,13 +151,19 @@ def _read_json(file: File) -> Iterator[tuple[float, str, bool, str, float, bool]
             if record["metric"] == USERS_METRIC:
                 users = float(data["value"])
                 continue
+            if record["metric"] == ITERATION_METRIC:
+                file.max_timeout = np.fmax(file.max_timeout, data["value"] * ms)
+            if record["metric"] != DURATION_METRIC:
+                continue
             tags = data["tags"]
             end_time = data["time"]
             if not isinstance(end_time, str):
                 raise TypeError(end_time)
             ok = is_success(tags.get("expected_response") or tags.get("status", "0"))
             label = f"{tags.get('method', '')} {tags['name']}".strip()
-            yield data["value"] * ms, end_time, ok, label, users, str(tags.get("error_code")) in TIMEOUT_CODES
+            is_timeout = str(tags.get("error_code")) in TIMEOUT_CODES
+            has_timed_out |= is_timeout
+            yield data["value"] * ms, end_time, ok, label, users, is_timeout
         except PARSER_ERRORS:
             raise InputError(f"line {line_number} is not a k6 result, or is cut off") from None
 

@@ -98,6 +98,7 @@ class Measurement(Shown):
     estimate: Floats = field(repr=False)
     _runs: tuple[Run, ...] = field(repr=False)
     _has_relative_times: bool = field(repr=False)  # whether a file counts time from its own start
+    _max_timeout: float = field(default=math.nan, repr=False)  # see File.max_timeout
 
     def __init__(
         self,
@@ -144,11 +145,13 @@ class Measurement(Shown):
         vars(self).update(
             _runs=getattr(source, "_runs", ()), _has_relative_times=getattr(source, "_has_relative_times", False)
         )
+        vars(self).update(_max_timeout=getattr(source, "_max_timeout", math.nan))
 
     def _where(self, selection: Bools | Ints) -> "Measurement":
         part = object.__new__(type(self))
         vars(part).update({name: _check.read_only(getattr(self, name)[selection]) for name in COLUMNS})
         vars(part).update(labels=self.labels, step=self.step, notes=self.notes, corrected=self.corrected)
+        vars(part).update(_max_timeout=self._max_timeout)
         starts = set(part.time.tolist()) if self._runs else set()
         vars(part).update(
             _runs=tuple(run for run in self._runs if run.start in starts), _has_relative_times=self._has_relative_times

@@ -38,6 +38,7 @@ def together(parts: Iterable[Measurement], concurrent: bool = False) -> Measurem
     parts = list(parts)
     notes = list(dict.fromkeys(note for part in parts for note in part.notes))
     metadata = SimpleNamespace(notes=notes, corrected=any(part.corrected for part in parts))
+    metadata._max_timeout = float(np.fmax.reduce([part._max_timeout for part in parts], initial=np.nan))
     timed_parts = [part for part in parts if part.duration >= 0]
     untimed_blocks = [part.rows() for part in parts if not part.duration >= 0]
     if any(part._runs for part in timed_parts):

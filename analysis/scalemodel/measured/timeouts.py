@@ -28,7 +28,8 @@ def with_timeouts(requests: Measurement) -> Measurement:
     show as an excess of slow failures. A report's failures have no latencies of their own.
 
     A reader marks a known timeout by a latency without an upper bound. Its logged time may be only a part of the wait,
-    so it gets that of the longest timeout or success. If no such timeout has a time, the tool's default applies.
+    so it gets that of the longest timeout or success. If no such timeout has a time, the tool's default applies,
+    unless the log shows that they waited less.
     """
     if requests.ok.all():
         return requests
@@ -41,7 +42,7 @@ def with_timeouts(requests: Measurement) -> Measurement:
         return requests._where(requests.ok)
     longest = low[is_marked | requests.ok].max()
     if low[is_marked].max(initial=0.0) <= UNLOGGED_TIME:
-        longest = max(longest, DEFAULT_TIMEOUT)
+        longest = max(longest, np.fmin(DEFAULT_TIMEOUT, requests._max_timeout))
     low = np.where(is_marked, longest, low)
     sample = requests._where(requests.ok | is_timeout)
     rows = sample.rows()._replace(low=low[requests.ok | is_timeout], high=np.where(sample.ok, sample.high, np.inf))
