@@ -153,6 +153,29 @@ def test_a_log_may_begin_with_the_nuls_of_logrotate(saved):
         assert text.read().endswith(b"a\nb\n")
 
 
+@pytest.mark.parametrize("hole", [40, CHUNK_BYTES - 2, 2 * CHUNK_BYTES + 1])
+@pytest.mark.parametrize("lines_before", [0, 2, 3000])
+@pytest.mark.parametrize("line", ["user:{}\n", '{{"key": "user:{}"}}\n'], ids=["keys", "json"])
+def test_the_hole_of_a_crash_or_of_logrotate_changes_no_key(saved, hole, lines_before, line):
+    lines = [line.format(number % 7).encode() for number in range(3000)]
+    lines.insert(lines_before, bytes(hole))
+    trace = Trace.read(saved(b"".join(lines), "keys.log"))
+    assert (len(trace), trace.objects) == (3000, 7)
+
+
+def test_a_hole_inside_a_line_does_not_join_two_numbers():
+    damaged = b"10\n2" + bytes(40) + b"30\n"
+    assert Text(io.BytesIO(damaged)).read() == damaged
+
+
+@pytest.mark.parametrize(
+    "content", [b"".join(n.to_bytes(8, "little") for n in range(99)), "a\nb\n".encode("utf-32-le")]
+)
+def test_the_padding_of_numbers_and_characters_is_no_hole(content):
+    with pytest.raises(InputError, match="is not a text file"):
+        Text(io.BytesIO(content))
+
+
 def test_a_binary_file_is_no_list_of_keys(saved):
     with pytest.raises(InputError, match="is not a text file"):
         Trace.read(saved(bytes(range(1, 256)) + bytes(range(256)), "keys"))

@@ -228,6 +228,7 @@ APACHE = re.sub(r" 0\.(\d{3})\n", r" \g<1>000\n", reports.access_log())
             "\x00\x00\x00\x053.13.1",
             r"it is a binary file\. For Gatling up to 3\.13\.4, give the stats\.json of a report \(later versions",
         ),
+        ("\0\0\0\0\x063.13.1\0\0\0\0\x08shop.Sim\0", r"it is a binary file\. For Gatling"),
         (APACHE, r"its lines end in whole numbers without a unit, such as '150000': set --unit \(unit="),
     ],
 )
