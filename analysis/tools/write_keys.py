@@ -44,7 +44,6 @@ PARTS = {
     "requests": system.request_table,
     "calls": system.call_table,
     "components": system.component_table,
-    "required-queue-keys": system.required_queue_keys_table,
     "queues": system.queue_table,
     "scale": system.scale_table,
 }

@@ -97,7 +97,8 @@ def test_everything_is_two_clicks_from_the_readme():
     keys = {key for table in tables for key in table} - chosen_by_user
     keys |= set(re.findall(r"^# (\w+) = ", example, re.MULTILINE))
     assert len(keys) > 80
-    assert [key for key in sorted(keys) if f"| `{key}` |" not in text] == []
+    first_cells = re.findall(r"^\| ((?:`\w+`, )*`\w+`) \|", text, re.MULTILINE)
+    assert keys - set(re.findall(r"\w+", " ".join(first_cells))) == set()
     assert [name for name in (*STORES, *QUESTIONS) if f"`{name}`" not in text] == []
     assert [name for name in main.commands if not re.search(rf"\n\| \[?`{name}`", text)] == []
 

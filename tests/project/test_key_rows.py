@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import pytest
 from key_tables.rows import EXAMPLE
-from key_tables.system import TABLES_OF_A_CLUSTER
+from key_tables.system import AS_FOR_A_CLUSTER, AS_FOR_A_COMPONENT, TABLES_OF_A_CLUSTER
 from write_keys import PAGE
 
 from scalemodel.errors import BAD_INPUT
@@ -31,14 +31,29 @@ class Row(NamedTuple):
     """The schemes, laws, kinds of component or systems that take the key; empty for all."""
 
 
+def cells_of(section):
+    """Yield the cells of each row of a section's tables of keys, by their headings."""
+    for table in re.findall(r"^\| key \|.* meaning \|\n(?:\|.*\n)+", section, re.MULTILINE):
+        headings, _, *lines = ([cell.strip() for cell in line.split("|")[1:-1]] for line in table.splitlines())
+        yield from (dict(zip(headings, line, strict=True)) for line in lines)
+
+
 def rows_by_heading():
+    """Return a row for each key. A key that refers to an earlier section has the value and the default of that."""
     sections = {}
+    described = {AS_FOR_A_CLUSTER: {}, AS_FOR_A_COMPONENT: {}}
     for section in re.split(r"^#+ ", PAGE.read_text(encoding="utf-8"), flags=re.MULTILINE):
-        lines = [line.strip("|").split("|") for line in section.splitlines() if re.match(r"\| `[\w.]+` \|", line)]
-        sections[section.partition("\n")[0]] = [
-            Row(key.strip("` "), value.strip(), default.strip(), re.findall(r"`(\w+)`", "".join(owners)))
-            for key, *owners, value, default, _ in (cells for cells in lines if len(cells) >= 4)
-        ]
+        heading = section.partition("\n")[0]
+        rows = sections[heading] = []
+        for cells in cells_of(section):
+            owners = re.findall(r"`(\w+)`", "".join(cells.get(name, "") for name in ("scheme", "law", "of", "system")))
+            for key in re.findall(r"`([\w.]+)`", cells["key"]):
+                row = Row(key, cells["value"], cells.get("default", ""), owners)
+                rows.append(row if row.value else described[cells["meaning"]][key]._replace(key=key, owners=owners))
+        if heading.startswith("["):
+            described[AS_FOR_A_CLUSTER] |= {f"{heading[1:-1]}.{row.key}": row for row in rows}
+        if heading == "Components":
+            described[AS_FOR_A_COMPONENT] = {row.key: row for row in rows}
     return sections
 
 

@@ -24,6 +24,13 @@ UNITS_BY_KEY = {
 }
 """The keys whose type does not give their unit."""
 
+LATENCY_TARGETS = {
+    path: f"limit on this percentile of the {operation} latency; `p999` is the 99.9th"
+    for operation in ("read", "write")
+    for path in COMMENTS
+    if path.startswith(f"targets.{operation}_p")
+}
+"""One meaning for all percentiles, so that they share a row."""
 
 SET_BY_STORES = {rule.key for store in STORES.values() for rule in store.rules}
 
@@ -47,8 +54,18 @@ def cluster_tables() -> str:
     return text
 
 
+def cluster_rows() -> list[Row]:
+    """Return the rows of all tables, with the full paths of their keys."""
+    return [
+        row._replace(key=f"{name}.{row.key}")
+        for name, field in PlanTables.model_fields.items()
+        for model in models_in(field.annotation)
+        for row in _table_rows(name, model)
+    ]
+
+
 def _table_rows(name: str, model: type[BaseModel]) -> list[Row]:
-    meanings = COMMENTS | {f"events.{key}": meaning for key, meaning in MEANINGS["events"].items()}
+    meanings = COMMENTS | {f"events.{key}": meaning for key, meaning in MEANINGS["events"].items()} | LATENCY_TARGETS
     return [
         row._replace(
             value=UNITS_BY_KEY.get(f"{name}.{row.key}", row.value),

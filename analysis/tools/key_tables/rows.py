@@ -1,5 +1,6 @@
 """The rows of a table of keys: one for each field of a model, and one for each key inside that field."""
 
+import re
 import tomllib
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -103,12 +104,37 @@ def merged(rows_by_owner: Mapping[str, Iterable[Row]]) -> list[Row]:
     ]
 
 
+def with_references(rows: Iterable[Row], described: Iterable[Row], reference: str) -> list[Row]:
+    """Return the rows with a reference to another section in place of each optional key that it describes alike."""
+    alike = {row for row in described if row.default != "required"}
+    return [Row(row.key, "", "", reference, row.of) if row in alike else row for row in rows]
+
+
 def markdown(rows: Iterable[Row], owner_heading: str = "") -> str:
-    """Return the rows as a table. With a heading for it, a column says what takes each key."""
-    return table_text(
-        ["key", *[owner_heading] * bool(owner_heading), "value", "default", "meaning"],
-        ([f"`{row.key}`", *[row.of] * bool(owner_heading), row.value, row.default, row.meaning] for row in rows),
-    )
+    """Return the rows as a table without empty columns. Keys that are described alike share a row.
+
+    The column `owner_heading` says what takes each key.
+    """
+    keys: dict[Row, list[str]] = {}
+    for row in rows:
+        keys.setdefault(row._replace(key=""), []).append(row.key)
+    columns = {
+        "key": [code_list(names) for names in keys.values()],
+        owner_heading: [row.of for row in keys],
+        "value": [row.value for row in keys],
+        "default": [row.default for row in keys],
+        "meaning": [_without_repetitions(row) for row in keys],
+    }
+    columns = {heading: cells for heading, cells in columns.items() if heading and any(cells)}
+    return table_text(list(columns), zip(*columns.values(), strict=True))
+
+
+def _without_repetitions(row: Row) -> str:
+    """Return a meaning without the alias and the list of values, which the page has in other places."""
+    meaning = row.meaning.partition("; alias: ")[0]
+    subject, _, listed = meaning.partition(": ")
+    is_list_of_values = listed and all(f"`{word}`" in row.value for word in re.split(", | or ", listed))
+    return subject if is_list_of_values else meaning
 
 
 def table_text(headings: Sequence[str], rows: Iterable[Sequence[str]]) -> str:

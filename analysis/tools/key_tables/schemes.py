@@ -27,16 +27,14 @@ UNUSED_DEFAULTS = {("table", "partitions")}
 
 
 def scheme_table() -> str:
-    """Return each scheme with its options, and with the stores that use it by default."""
+    """Return each scheme with the stores that use it by default."""
+    defaults = _store_defaults("scheme")
     rows = [
-        [
-            f"`{scheme}`",
-            code_list(row.key for row in _option_rows(scheme)) if scheme in SCHEMES else "",
-            code_list(name for name, default in _store_defaults("scheme").items() if default == scheme),
-        ]
-        for scheme in dict.fromkeys([*_store_defaults("scheme").values(), *SCHEMES])
+        [f"`{scheme}`", code_list(store for store in defaults if defaults[store] == scheme)]
+        for scheme in dict.fromkeys(defaults.values())
     ]
-    return table_text(["scheme", "options", "default scheme of"], rows)
+    others = code_list(scheme for scheme in SCHEMES if scheme not in defaults.values())
+    return table_text(["scheme", "default of"], [*rows, [others, "no store"]])
 
 
 def option_table() -> str:

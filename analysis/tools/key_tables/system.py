@@ -18,9 +18,9 @@ from scalemodel.plan.file.tables.vendor_queues import VENDOR_KEYS, VendorQueueTa
 from scalemodel.stores import QUEUES
 from scalemodel.stores.queues import Brokers, VendorQueue
 
-from .cells import code_list, default_text
-from .cluster import UNITS_BY_KEY
-from .rows import COMMENTS, MEANINGS, Row, explained, field_rows, markdown, merged, rows_of, table_text
+from .cells import default_text
+from .cluster import UNITS_BY_KEY, cluster_rows
+from .rows import COMMENTS, MEANINGS, Row, explained, field_rows, markdown, merged, rows_of, with_references
 
 COMPONENTS: dict[str, type[ComponentTable]] = {
     "services": ServiceTable,
@@ -56,6 +56,9 @@ TABLES_OF_A_CLUSTER = {
 }
 """The tables whose keys have their rows under a cluster, with their paths there."""
 
+AS_FOR_A_CLUSTER = "as for [a cluster](#a-cluster)"
+AS_FOR_A_COMPONENT = "as for [other components](#components)"
+
 
 def _explained(rows: Iterable[Row], meanings: Mapping[str, str]) -> list[Row]:
     """Return the rows with their meanings. A table that a cluster has too links to its keys there."""
@@ -80,13 +83,11 @@ def settings_table() -> str:
         for row in rows_of(model, f"{name}.")
     ]
     meanings = COMMENTS | MEANINGS["system"]
-    return markdown(
-        row._replace(
-            value=UNITS_BY_KEY.get(row.key, row.value),
-            default=DEFAULTS.get(row.key, row.default),
-        )
+    rows = [
+        row._replace(value=UNITS_BY_KEY.get(row.key, row.value), default=DEFAULTS.get(row.key, row.default))
         for row in _explained(rows, meanings)
-    )
+    ]
+    return markdown(_with_own_keys_first(with_references(rows, cluster_rows(), AS_FOR_A_CLUSTER)))
 
 
 def request_table() -> str:
@@ -106,9 +107,12 @@ def scale_table() -> str:
 
 def component_table() -> str:
     """Return the keys of the components without rules of their own, each with the kinds that take it."""
+    return markdown(_with_own_keys_first(_merged_component_rows()), "of")
+
+
+def _merged_component_rows() -> list[Row]:
     meanings = MEANINGS["components"]
-    rows = {kind: _explained(_component_rows(kind), meanings | MEANINGS.get(kind, {})) for kind in COMPONENTS}
-    return markdown(_with_own_keys_first(merged(rows)), "of")
+    return merged({kind: _explained(_component_rows(kind), meanings | MEANINGS.get(kind, {})) for kind in COMPONENTS})
 
 
 def _component_rows(kind: str) -> Iterator[Row]:
@@ -123,30 +127,17 @@ def _component_rows(kind: str) -> Iterator[Row]:
 
 
 def _with_own_keys_first(rows: Iterable[Row]) -> list[Row]:
-    """Move the targets and the settings of the callers, which a table inherits, to the end."""
-    return sorted(rows, key=lambda row: row.key in ("timeout", "attempts", "p50", "p99", "p999", "availability"))
+    """Move the references, and the targets and callers' settings that a table inherits, to the end."""
+    inherited = ("timeout", "attempts", "p50", "p99", "p999", "availability")
+    return sorted(rows, key=lambda row: not row.value or row.key in inherited)
 
 
 def queue_table() -> str:
     """Return the keys of a queue with `system`, each with the systems that take it."""
     meanings = MEANINGS["components"] | MEANINGS["vendor_queues"]
     rows = {name: _explained(_queue_rows(vendor), meanings | MEANINGS.get(name, {})) for name, vendor in QUEUES.items()}
-    return markdown(_with_own_keys_first(merged(rows)), "system")
-
-
-def required_queue_keys_table() -> str:
-    """Return the keys that each system of queues needs."""
-    return table_text(
-        ["`system`", "required keys"],
-        (
-            [f"`{name}`", code_list(row.key for row in _queue_rows(vendor) if _is_required_setting(row))]
-            for name, vendor in QUEUES.items()
-        ),
-    )
-
-
-def _is_required_setting(row: Row) -> bool:
-    return row.default == "required" and row.key != "system" and "." not in row.key
+    own_rows = with_references(merged(rows), _merged_component_rows(), AS_FOR_A_COMPONENT)
+    return markdown(_with_own_keys_first(own_rows), "system")
 
 
 def _queue_rows(vendor: type[VendorQueue]) -> Iterator[Row]:
