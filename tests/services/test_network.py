@@ -137,6 +137,49 @@ def test_the_lag_of_a_stretched_queue_is_that_of_its_busiest_workers():
     assert simulate(system, calls=1e6, progress=False).percentile("jobs", 0.99)[1] == pytest.approx(lag, rel=0.1)
 
 
+SLOW_JOBS = {"workers": 1, "latency": "200 ms"}
+BATCHES = {"requests.page.calls": [{"to": "jobs", "times": 15}], "requests.page.rate": 1}
+USERS_PUBLISH = {"users": 150, "think_time": "8 s", "service": "web", "calls": ["jobs"]}
+CALLS_API = {"services.api": API | {"workers": 64, "latency": "100 ms"}, "services.worker.calls": ["api"]}
+
+
+def with_competing_consumers(nodes, keys=()):
+    """Return a system with a stretched RabbitMQ that stores 15 messages/s at once."""
+    trips = [{"between": list(pair), "seconds": "0.001 ms"} for pair in TRIPS]
+    plan = with_consumers(worker=SLOW_JOBS | {"nodes": nodes}, queue=RABBITMQ | {"latency": "0.01 ms"}, rate=15)
+    return plan.replace(round_trips=trips, **dict(keys)).system
+
+
+@pytest.mark.parametrize(("nodes", "lost"), [(4, ()), (5, ("node",)), (6, ("region",))])
+def test_a_message_without_a_partition_goes_to_a_free_worker_in_any_region(nodes, lost):
+    """M/M/4 with 3 busy workers. The wait decays at the 5 messages/s of one worker, which gives a gamma tail."""
+    system = with_competing_consumers(nodes)
+    lag = SystemState(system, lost=lost).lag("jobs").quantile(0.99)
+    wait_probability = 27 / 53
+    assert (1 + wait_probability * 5 * lag) * math.exp(-5 * lag) == pytest.approx(0.01, rel=0.03)
+    simulated = simulate(system, situation_of(system, down=lost), calls=3e5, progress=False)
+    assert simulated.percentile("jobs", 0.99)[1] == pytest.approx(lag, rel=0.1)
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [BATCHES, CALLS_API, CALLS_API | {"services.worker.threads": 2}, {"requests.page": USERS_PUBLISH}],
+    ids=["batches", "calls", "threads", "users"],
+)
+def test_competing_consumers_in_three_regions_have_the_lag_that_they_have_in_one(keys):
+    system = with_competing_consumers(6, keys)
+    in_one_region = with_competing_consumers(6, keys | {"services.worker.regions": 1})
+    lag = SystemState(in_one_region).lag("jobs").quantile(0.99)
+    assert SystemState(system).lag("jobs").quantile(0.99) == pytest.approx(lag, rel=0.02)
+    assert simulate(system, calls=3e5, progress=False).percentile("jobs", 0.99)[1] == pytest.approx(lag, rel=0.1)
+
+
+def test_the_consumers_of_separate_clusters_do_not_help_each_other():
+    """Each region is M/M/1 with 5 of 10 messages/s."""
+    system = with_competing_consumers(3, {"queues.jobs.span": "per_region", "services.worker.latency": "100 ms"})
+    assert SystemState(system).lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 5, rel=0.02)
+
+
 def test_consumers_in_a_region_without_brokers_add_its_round_trip_to_the_lag():
     queue = {"regions": 2, "nodes": 6}
     plans = with_consumers(queue=queue, rate=6), with_consumers(queue=queue, worker={"regions": 2}, rate=6)

@@ -55,23 +55,25 @@ class Burstiness(NamedTuple):
 class Pool:
     """The workers of a component: `groups` queues, each served by `workers` workers.
 
-    `work` and `scv` are the mean and the squared coefficient of variation of the service time.
+    `work` and `scv` are the mean and the squared coefficient of variation of the service time. `groups` is below 1
+    for a consumer that shares its queue with other regions.
     """
 
     work: float
     scv: float
-    groups: int
+    groups: float
     workers: int
     utilisation: float
 
     @classmethod
-    def of(cls, part: Part, nodes: int, rate: float) -> "Pool | None":
-        """Return the pool of a component; None if the component has no queue or is overloaded."""
+    def of(cls, part: Part, nodes: int, rate: float, share: float = 1.0) -> "Pool | None":
+        """Return the pool of a component that has a share of its queue; None if it has no queue or is overloaded."""
         work = part.latency.mean()
         if part.rules is not None or not work or not rate or not nodes or rate >= nodes * part.node_rate:
             return None
-        groups = nodes if part._has_separate_queues else 1
-        return cls(work, service_scv(part), groups, nodes * part.workers // groups, rate / (nodes * part.node_rate))
+        groups = nodes if part._has_separate_queues else share
+        workers = round(nodes * part.workers / groups)
+        return cls(work, service_scv(part), groups, workers, rate / (nodes * part.node_rate))
 
     @property
     def rate(self) -> float:

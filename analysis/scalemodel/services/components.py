@@ -327,7 +327,9 @@ class Part:
     _skew: KeySkew | None = field(default=None, repr=False)
     _has_fills: bool = field(default=False, repr=False)
     _readers: tuple[tuple[str, float], ...] = field(default=(), repr=False)
-    """In a network, the copies of a stretched queue that deliver the messages published to this one, with shares."""
+    """In a network, the copies of a queue that deliver the messages published to this one, with shares."""
+    _competitors: tuple[str, ...] = field(default=(), repr=False)
+    """In a network, the copies of a consumer whose workers take messages from one queue, including this copy."""
 
     def __post_init__(self) -> None:
         for name in ("latency", "usual_latency", "delivery_delay"):
@@ -381,6 +383,10 @@ class Part:
         """
         is_shared = self.has_derived_workers and partitions >= nodes * self.workers
         return partitions * self.workers if is_shared else partitions
+
+    def _share_of_queue(self, nodes: Mapping[str, int]) -> float:
+        """Return this copy's share of the nodes that take messages from its queue, given the nodes that are up."""
+        return nodes[self.name] / sum(nodes[name] for name in self._competitors) if self._competitors else 1.0
 
     @property
     def step(self) -> int:
@@ -568,6 +574,12 @@ class System:
         """Return the calls of a queue's consumers, each with its share of the messages. A message takes one of them."""
         readers = [(share, self.parts[name]) for name, share in part._readers] or [(1.0, part)]
         return [(share, reader.consumer) for share, reader in readers if reader.consumer is not None]
+
+    @cached_property
+    def _sources(self) -> Mapping[str, tuple[str, float]]:
+        """For each copy of a queue, the copy to which its messages are published, and the share that it delivers."""
+        sources = {name: (name, 1.0) for name in self.parts}
+        return sources | {name: (part.name, share) for part in self.parts.values() for name, share in part._readers}
 
     @cached_property
     def _callers(self) -> Mapping[str, list[tuple[Part, Call]]]:

@@ -216,6 +216,23 @@ def _with_fetch(part: Part) -> Part:
     return replace(part, consumer=replace(part.consumer, _trip=0.0), delivery_delay=delay)
 
 
+def _with_competitors(copies: System) -> System:
+    """Return the copies of a system, where those of a consumer share any queues without partitions that all read."""
+    groups: dict[object, list[str]] = defaultdict(list)
+    for name, part in copies.parts.items():
+        queues = [queue for queue, _ in copies._callers[name]]
+        if part.routing == "shared" and copies._is_consumer(name) and not any(queue.partitions for queue in queues):
+            sources = frozenset(copies._sources[queue.name][0] for queue in queues)
+            groups[original_name(name), sources].append(name)
+    competitors = {
+        name: replace(copies.parts[name], _competitors=tuple(names))
+        for names in groups.values()
+        if len(names) > 1
+        for name in names
+    }
+    return replace(copies, parts={**copies.parts, **competitors}) if competitors else copies
+
+
 class _Unfolding:
     """The copies of a system's components at some sites."""
 
@@ -231,7 +248,7 @@ class _Unfolding:
         copies = {route.name: dict(self._requests(route)) for route in dict.fromkeys(routes.values())}
         requests = tuple(request for own_copies in copies.values() for request in own_copies.values())
         origins = {name: tuple(copies[route.name]) for name, route in routes.items()}
-        return Network(replace(self._system, requests=requests, parts=parts), nodes, lost, origins)
+        return Network(_with_competitors(replace(self._system, requests=requests, parts=parts)), nodes, lost, origins)
 
     def _copies(self, part: Part) -> list[tuple[Part, _Site]]:
         sites = self._layout[part.name]

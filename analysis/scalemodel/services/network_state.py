@@ -191,11 +191,9 @@ class NetworkState:
         return self._users.response_times(self.arrivals, response.step * CELLS, self.response_times.shared, instant)
 
     def message_rate(self, queue: str) -> float:
-        """Return the messages per second that a queue delivers. Those of a stretched one arrive at its first copy."""
-        first = self.system.parts[original_name(queue)]
-        if first._readers:
-            return dict(first._readers)[queue] * self.arrivals[first.name].rate
-        return self.arrivals[queue].rate
+        """Return the messages per second that a queue delivers."""
+        source, share = self.system._sources[queue]
+        return share * self.arrivals[source].rate
 
     def lag(self, queue: str) -> ResponseTime:
         """Return the time from publishing a message until it has been handled."""

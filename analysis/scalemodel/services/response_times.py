@@ -272,7 +272,9 @@ class ResponseTimes:
         nodes = self.nodes[part.name]
         if part.name in self._partitioned:
             return nodes * part.workers, 1
-        return (1, nodes * part.workers) if part.routing == "shared" else (nodes, part.workers)
+        if part.routing == "shared":
+            return 1, round(nodes / part._share_of_queue(self.nodes)) * part.workers
+        return nodes, part.workers
 
     @cached_property
     def _partitioned(self) -> Mapping[str, int]:
@@ -295,6 +297,7 @@ class ResponseTimes:
 
     def _dealt(self, part: Part, busy_workers: float) -> list[tuple[float, float]]:
         groups, _ = self.groups(part)
+        busy_workers /= part._share_of_queue(self.nodes)  # its competitors in other regions count as equally busy
         partitions = groups
         if part.name in self._partitioned:
             partitions = part.dealt_shares(self._partitioned[part.name], self.nodes[part.name])
@@ -531,8 +534,9 @@ class ResponseTimes:
         nodes = self.nodes[part.name]
         rate = self.arrivals[part.name].rate
         is_shared = part.routing == "shared"
-        threads = (part.threads or 1) * (nodes if is_shared else 1)
-        load = rate * holding_time.mean / (1 if is_shared else nodes)
+        share = part._share_of_queue(self.nodes)
+        threads = (part.threads or 1) * (round(nodes / share) if is_shared else 1)
+        load = rate * holding_time.mean / (share if is_shared else nodes)
         if load / threads >= FULL:
             return None
         if self._in_turn(part) > 1 and load:

@@ -238,8 +238,7 @@ class SimulationTables:
             if part.consumer:
                 row["message"] = self.groups.index(part.name)
                 row["handed"] = part.consumer.share
-            row["first_node"] = first_nodes[part.name]
-            row["first_pooled"] = first_nodes[part.name]
+            row["first_node"] = row["first_pooled"] = first_nodes[(*part._competitors, part.name)[0]]
             row["nodes"] = pool.queues
             row["partitions"] = pool.queues if part._has_separate_queues else 0
             if part.name in self._pools_per_caller:
@@ -311,7 +310,9 @@ class SimulationTables:
         table["attempts"] = 1
         table["first_due"] = table["last_due"] = -1
         for row, part in zip(table, parts, strict=False):
-            _, row["workers"], row["threads"] = self.pools[part.name]
+            pools = [self.pools[name] for name in part._competitors or [part.name]]  # they have one node together
+            row["workers"] = sum(pool.workers for pool in pools)
+            row["threads"] = sum(pool.threads for pool in pools)
             row["timeout"] = part.timeout
             row["attempts"] = part.attempts
             if self.outage is not None and original_name(part.name) == self.outage.component and "\0" not in part.name:

@@ -241,9 +241,11 @@ def arrivals(
                 calls.by_call[call] *= 1 + miss_ratios[name]
         if workers_of is not None:
             workers = calls.workers = workers_of(part, calls)
-            pools[name] = Pool.of(workers or part, workers.nodes if workers else nodes[name], calls.rate)
+            node_count = workers.nodes if workers else nodes[name]
+            pools[name] = Pool.of(workers or part, node_count, calls.rate, part._share_of_queue(nodes))
     for name, burstiness in burstiness_by_component(system, load, pools, rates, miss_ratios).items():
-        arrivals_by_component[name].apply_burstiness(burstiness)
+        share = system.parts[name]._share_of_queue(nodes)  # a message also waits behind those for other regions
+        arrivals_by_component[name].apply_burstiness(Burstiness(burstiness.effective / share, burstiness.total / share))
     return arrivals_by_component
 
 
