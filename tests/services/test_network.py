@@ -9,6 +9,7 @@ from verdicts import advised_change
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan
 from scalemodel.services import simulate, situation_of
+from scalemodel.services.regions import callees_without_trip
 from scalemodel.services.response_times import ResponseTimes
 from scalemodel.services.situations import scaled
 from scalemodel.services.state import SystemState
@@ -84,11 +85,16 @@ def with_consumers(span="stretched", web=(), worker=(), queue=(), rate=600, **ta
 
 MOSTLY_US = {"workload": {"regions": {US: 0.8, WEST: 0.1, EU: 0.1}}}
 RABBITMQ = {"system": "rabbitmq", "capacity": 20_000, "partitions": None}
+ONE_CLUSTER = {"regions": 1, "nodes": 3}
 CONSUMER_GROUPS = [  # the last column is the share of the messages that the busiest worker gets
     (MOSTLY_US, (), 2 / 24),
     ({"web": {"regions": 1}}, (), 2 / 24),
     ({"worker": {"nodes": 4}}, (), 3 / 24),
     ({"queue": {"regions": 2, "nodes": 6}}, (), 2 / 24),
+    ({"span": "per_region", "queue": ONE_CLUSTER}, (), 2 / 24),
+    ({"span": "per_region", "queue": ONE_CLUSTER | RABBITMQ}, ("node",), 1 / 10),
+    ({"span": None, "queue": {"system": "sqs", "regions": 1, "nodes": None, "partitions": None}}, (), 1 / 12),
+    ({"span": "per_region", "queue": {"regions": 2, "nodes": 6, "partitions": 16}}, (), 2 / 3 / 8),
     ({"queue": {"partitions": 2}}, (), 1 / 2),
     ({}, ("region",), 3 / 24),
     ({"queue": {"partitions": 20}}, ("node",), 2 / 20),
@@ -99,7 +105,7 @@ CONSUMER_GROUPS = [  # the last column is the share of the messages that the bus
 
 
 @pytest.mark.parametrize(("keys", "lost", "share"), CONSUMER_GROUPS, ids=str)
-def test_the_consumers_of_all_regions_share_a_stretched_queue(keys, lost, share):
+def test_the_consumers_of_all_regions_share_their_nearest_cluster(keys, lost, share):
     system = with_consumers(**keys, rate=300).system
     assert SystemState(system, lost=lost).utilisation("worker") == pytest.approx(1.5 * share)
     simulated = simulate(system, situation_of(system, down=lost), calls=2e5, progress=False).components
@@ -180,6 +186,17 @@ def test_the_consumers_of_separate_clusters_do_not_help_each_other():
     assert SystemState(system).lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 5, rel=0.02)
 
 
+def test_the_brokers_of_two_regions_have_the_same_load_if_a_third_region_reads_them():
+    queue = {"regions": 2, "nodes": 6}
+    system = with_consumers("per_region", queue=queue).system
+    assert SystemState(system).queue_rate("jobs") == pytest.approx(2 * 400)  # the first also gets those from Europe
+
+
+def test_the_unknown_round_trip_of_a_fetch_is_a_guess():
+    plan = with_consumers("per_region", web={"regions": 1}, queue=ONE_CLUSTER)
+    assert callees_without_trip(plan.replace(regions=["a", "b", "c"], round_trips=[]).system) == ["jobs"]
+
+
 def test_consumers_in_a_region_without_brokers_add_its_round_trip_to_the_lag():
     queue = {"regions": 2, "nodes": 6}
     plans = with_consumers(queue=queue, rate=6), with_consumers(queue=queue, worker={"regions": 2}, rate=6)
@@ -197,6 +214,7 @@ def test_the_consumers_of_a_stretched_queue_make_their_calls_in_their_own_region
     [
         (MOSTLY_US, 0.25),
         ({"span": "per_region"}, 0.25),
+        ({"span": "per_region", "queue": ONE_CLUSTER}, 0.25),
         (MOSTLY_US | {"span": "per_region"}, 0.6),
         ({"span": "per_region", "worker": {"nodes": 4}}, 0.5),
         ({"span": "per_region", "web": {"regions": 1}}, 0.75),

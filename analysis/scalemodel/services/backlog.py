@@ -10,7 +10,7 @@ from typing import NamedTuple
 from ..capacity.lag_scaling import LagScaler, ScaledOnLag, consumers_needed, scale_on_lag
 from ..display import format_time
 from .components import Part, System
-from .network import is_stretched
+from .network import has_one_cluster
 from .regions import region_count
 from .situations import TARGET_UTILISATION, consumed_rate, situations
 from .state import SystemState
@@ -118,10 +118,10 @@ class _ConsumerGroup(NamedTuple):
 
 
 def _consumer_groups(state: SystemState, queue: Part, scaler: LagScaler) -> list[_ConsumerGroup]:
-    """Return the consumers of each region that receives messages. Those of a stretched queue are one group."""
+    """Return the consumers of each region that receives messages. Those of a single cluster are one group."""
     assert queue.consumer is not None
     whole = [_ConsumerGroup(1.0, queue.partitions, scaler, 1)]
-    if region_count(state.system) == 1 or is_stretched(queue):
+    if region_count(state.system) == 1 or has_one_cluster(queue):
         return whole
     [largest] = SystemState(state.system.with_nodes({queue.consumer.to: scaler.max_replicas}), state.load).placements
     network = largest.network

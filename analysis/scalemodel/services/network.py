@@ -3,8 +3,8 @@
 Each component has a copy in each of its regions, with the nodes that are up there. Each type of request has a copy in
 each region with clients. A call goes to the nearest copy of its callee, and carries the round trip.
 
-A stretched queue has one group of consumers. All messages are published to its first copy, which deals them out to a
-copy for each region of the consumer.
+The nodes of a consumer read the nearest cluster of a vendor's queue. Messages are published to the copy of a cluster,
+which deals them out to a copy for each region that reads it.
 """
 
 import math
@@ -63,6 +63,10 @@ class Network:
             copies[original_name(name)].append(name)
         return dict(copies)
 
+    def entry_count(self, name: str) -> int:
+        """Return the number of copies of a component that receive calls. Other copies of a queue only deliver."""
+        return len({self.system._sources[copy][0] for copy in self.copies[name]})
+
     @cached_property
     def requests(self) -> Mapping[str, Request]:
         """The copies of the requests, by name."""
@@ -74,14 +78,28 @@ def original_name(copy: str) -> str:
     return copy.partition(SEPARATOR)[0]
 
 
-def is_stretched(part: Part) -> bool:
-    """Return whether a component is a queue with one cluster over several regions."""
-    return isinstance(part.rules, QueueRules) and part.rules.clusters == 1 and part.regions > 1
+def has_one_cluster(part: Part) -> bool:
+    """Return whether a component is a vendor's queue that runs in one region, or is stretched over several."""
+    return isinstance(part.rules, QueueRules) and part.rules.clusters == 1
 
 
-def reads_only_stretched_queues(system: System, name: str) -> bool:
+def _is_read_by_nodes(system: System, part: Part) -> bool:
+    """Return whether a component is a vendor's queue whose consumer has its own nodes in each of its regions."""
+    if not isinstance(part.rules, QueueRules) or part.consumer is None:
+        return False
+    return not _is_one_queue(system.parts[part.consumer.to])
+
+
+def _is_read_across_regions(system: System, part: Part) -> bool:
+    """Return whether a component is a vendor's queue with a cluster that the nodes of several regions read."""
+    if not isinstance(part.rules, QueueRules) or part.consumer is None:
+        return False
+    return _is_read_by_nodes(system, part) and system.parts[part.consumer.to].regions > part.rules.clusters
+
+
+def has_one_group(system: System, name: str) -> bool:
     """Return whether a component is a consumer whose messages follow its nodes, in whichever region they are."""
-    return system._is_consumer(name) and all(is_stretched(queue) for queue, _ in system._callers[name])
+    return system._is_consumer(name) and all(has_one_cluster(queue) for queue, _ in system._callers[name])
 
 
 def networks(system: System, lost: tuple[Level, ...] = (), *, joins_routes: bool = True) -> list[Network]:
@@ -118,12 +136,12 @@ def _placements(system: System, lost: tuple[Level, ...]) -> Iterator[tuple[Colle
     """Yield the failed regions, and the regions in which nodes and zones fail.
 
     Any region may lose a node or a zone, so one network has that loss in all of them. The regions take turns only if
-    the loss leaves a component without nodes in one of them, because its calls then go to another, or if there is a
-    stretched queue, whose consumers in all regions make up for the loss.
+    the loss leaves a component without nodes in one of them, because its calls then go to another, or if the consumers
+    of several regions share a queue, because the others make up for the loss.
     """
     regions = range(region_count(system))
     local_loss = _without_regions(lost)
-    shares_the_loss = bool(local_loss) and any(map(is_stretched, system.parts.values()))
+    shares_the_loss = bool(local_loss) and any(_is_read_across_regions(system, part) for part in system.parts.values())
     empties_a_region = any(
         not _nodes_left_in_region(part, part.nodes // len(regions_of(system, part)), local_loss)
         for part in system.parts.values()
@@ -252,28 +270,35 @@ class _Unfolding:
 
     def _copies(self, part: Part) -> list[tuple[Part, _Site]]:
         sites = self._layout[part.name]
-        if self._has_one_group(part):
-            return [(_with_fetch(copy), sites[0]) for copy in self._readers(part)]
-        return [(_with_fetch(self._part(part, site)), site) for site in (sites[:1] if _is_one_queue(part) else sites)]
+        own_sites = sites[:1] if self._has_one_entry(part) else sites
+        return [(_with_fetch(copy), site) for site in own_sites for copy in self._readers(part, site)]
 
-    def _has_one_group(self, part: Part) -> bool:
-        """Return whether a component is a queue whose messages are shared by consumers with nodes in each region."""
-        return (
-            is_stretched(part) and part.consumer is not None and not _is_one_queue(self._system.parts[part.consumer.to])
-        )
+    def _has_one_entry(self, part: Part) -> bool:
+        """Return whether the calls from all regions go to the first copy of a component."""
+        return _is_one_queue(part) or (has_one_cluster(part) and _is_read_by_nodes(self._system, part))
 
-    def _readers(self, queue: Part) -> list[Part]:
-        """Return a copy of a queue for each region that reads it. The nodes that are up share the messages evenly."""
+    def _reading_sites(self, queue: Part, cluster: _Site) -> list[_Site]:
+        """Return the sites of a queue's consumer for which a cluster is the nearest."""
         assert queue.consumer is not None
         sites = self._layout[queue.consumer.to]
+        return [
+            site for site in sites if has_one_cluster(queue) or self._end(queue.name, site.region) == cluster.region
+        ]
+
+    def _readers(self, part: Part, own_site: _Site) -> list[Part]:
+        """Return the copy at a site, or one for each region that reads it. Their nodes share the messages evenly."""
+        own_copy = self._part(part, own_site)
+        sites = self._reading_sites(part, own_site) if _is_read_by_nodes(self._system, part) else []
+        if part.consumer is None or not sites:
+            return [own_copy]
         nodes = [max(site.nodes_left, 1) for site in sites]
-        weights = _dealt_to_nodes(queue.partitions, nodes) if queue.partitions else nodes
+        weights = _dealt_to_nodes(own_copy.partitions, nodes) if own_copy.partitions else nodes
         copies = [
             replace(
-                queue,
-                name=f"{queue.name}{SEPARATOR}{site.region}" if index else queue.name,
-                consumer=self._call(queue.consumer, self._end(queue.name, site.region), site.region),
-                partitions=queue.partitions and weight,
+                own_copy,
+                name=f"{own_copy.name}{SEPARATOR}{site.region}" if index else own_copy.name,
+                consumer=self._call(part.consumer, self._end(part.name, site.region), site.region),
+                partitions=own_copy.partitions and weight,
             )
             for index, (site, weight) in enumerate(zip(sites, weights, strict=True))
             if weight
@@ -287,7 +312,7 @@ class _Unfolding:
 
     def _name(self, name: str, region: int) -> str:
         part = self._system.parts[name]
-        is_first = region == self._layout[name][0].region or _is_one_queue(part) or self._has_one_group(part)
+        is_first = region == self._layout[name][0].region or self._has_one_entry(part)
         return name if is_first else f"{name}{SEPARATOR}{region}"
 
     def _end(self, callee: str, start: int) -> int:

@@ -8,7 +8,7 @@ from .._planner import situations as planner
 from .._planner.situations import LEVELS, Demand
 from .components import Level, Part, System
 from .losses import nodes_left
-from .network import reads_only_stretched_queues
+from .network import has_one_group
 from .passed_keys import with_passed_keys
 from .state import SystemState
 
@@ -149,7 +149,7 @@ def _nodes(system: System, part: Part, needed_nodes: float, lost: tuple[Level, .
 
 def _even_nodes_left(system: System, part: Part, nodes: int, lost: tuple[Level, ...]) -> int:
     """Return the nodes that remain. Unless regions share their load, each counts as the one with the failures."""
-    if not lost or reads_only_stretched_queues(system, part.name):
+    if not lost or has_one_group(system, part.name):
         return nodes_left(replace(part, nodes=nodes), lost)
     return part.regions * nodes_left(replace(part, nodes=max(nodes // part.regions, 1), regions=1), lost)
 

@@ -7,7 +7,7 @@ from functools import cached_property
 
 from .components import FULL, Level, Steps, System
 from .losses import nodes_left
-from .network import Network, networks, original_name, reads_only_stretched_queues
+from .network import Network, has_one_group, networks, original_name
 from .network_state import NetworkState, ResponseTime
 from .pools import PoolLoad, PoolName
 from .queue_rules import QueueRules, scarcest_limit
@@ -81,9 +81,9 @@ class SystemState:
 
     def even_rate(self, name: str) -> float:
         """Return the calls per second that a component would receive if each region had as many as the busiest."""
-        if reads_only_stretched_queues(self.system, name):
+        if has_one_group(self.system, name):
             return self.rate(name)
-        return max(len(state.network.copies[name]) * state.arrivals[copy].rate for state, copy in self._copies(name))
+        return max(state.network.entry_count(name) * state.arrivals[copy].rate for state, copy in self._copies(name))
 
     def busiest_region(self, queue: str) -> tuple[float, int]:
         """Return the share of a queue's messages in its busiest region, and the regions that divide its partitions."""
