@@ -5,7 +5,7 @@ import pytest
 
 from scalemodel.errors import InputError
 from scalemodel.measured import Measurement
-from scalemodel.plan import Plan, fit_plan, read_plan
+from scalemodel.plan import Plan, export, fit_plan, read_plan
 
 TARGET = {"targets.utilisation": 0.7}
 
@@ -71,6 +71,15 @@ def test_the_search_of_a_system_names_the_bound_of_its_store(tmp_path, opened):
         'stores.db.plan = "db.toml"\n'
     )
     assert "may not be needed" in " ".join(str(system.optimize()).split())
+    assert "only a lower bound" in export(system, "rules")
+
+
+@pytest.mark.parametrize(
+    ("to", "words"), [("rules", "only a lower bound"), ("hpa", "only a lower bound"), ("dashboard", "(at most)")]
+)
+def test_an_export_does_not_present_a_bound_as_the_limit(to, words):
+    assert words in export(bounded(), to)
+    assert words not in export(bounded(**{"cluster.capacity": 100}), to)
 
 
 @pytest.mark.parametrize(

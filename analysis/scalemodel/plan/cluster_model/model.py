@@ -350,6 +350,12 @@ class ClusterModel(MeasuredCluster):
         return resized(original.design, self.design)
 
 
+def has_bounded_capacity(model: CapacityModel) -> bool:
+    """Return whether the capacity of a cluster, or of a store in a system, is only a lower bound."""
+    parts = (model, *model.members.values())
+    return any(isinstance(part, ClusterModel) and part.design.node.has_lower_bound for part in parts)
+
+
 def meets_all(model: Model, targets: Targets) -> bool:
     """Return whether a design meets all targets except the cost."""
     cluster = MeasuredCluster(model, targets)

@@ -5,11 +5,12 @@ from typing import TYPE_CHECKING, Any, Literal, get_args
 
 from ..._base import check as _check
 from ...errors import InputError
+from ..cluster_model.model import has_bounded_capacity
 from ..file.descriptions.plan_type import only_for_clusters
 from ..monitoring.metrics import Metrics
 from ..monitoring.store_metrics import StoreMetrics, metrics_of, with_selector
 from ..plan import Plan
-from .alert_rules import exporter_comment, header_comment, rules
+from .alert_rules import BOUND_TEXT, comment_lines, exporter_comment, header_comment, rules
 from .grafana import dashboard
 from .kubernetes import autoscaler, manifest
 from .load_test import LoadTest
@@ -58,7 +59,7 @@ def export(plan: "Plan | SystemDescription", to: Target, metrics: Metrics | None
         return json.dumps(dashboard(plan, metrics), indent=2, ensure_ascii=False) + "\n"
     if to == "rules":
         return _comment(plan, metrics or Metrics()) + _yaml(rules(plan, metrics))
-    return _yaml(manifest(plan))
+    return (comment_lines(BOUND_TEXT) if has_bounded_capacity(plan._model) else "") + _yaml(manifest(plan))
 
 
 def _comment(plan: Plan, metrics: Metrics) -> str:

@@ -7,7 +7,7 @@ from typing import Any
 from ...._planner.fix import Fix, Search, on_sufficient_machines, search_of
 from ...._planner.moves import ALL_MOVES, NODES, RESIZES, Move, MoveChoice
 from ...._planner.rule import RECOMMENDED, roles_of
-from ...cluster_model.model import ClusterModel
+from ...cluster_model.model import ClusterModel, has_bounded_capacity
 from ...evaluation.decision import Decision
 from ...evaluation.evaluate import decide
 from ...evaluation.options import Options
@@ -66,10 +66,7 @@ class PlanAdvice:
     @property
     def caution(self) -> str:
         """The verdict's sentence on a lower bound. It needs a search, so a plan without a bound skips it."""
-        model = self.plan._model
-        clusters = [part for part in (model, *model.members.values()) if isinstance(part, ClusterModel)]
-        has_bound = any(cluster.design.node.has_lower_bound for cluster in clusters)
-        return lower_bound_text(self.decision) if has_bound else ""
+        return lower_bound_text(self.decision) if has_bounded_capacity(self.plan._model) else ""
 
     @cached_property
     def fixes(self) -> list[Fix[Any]]:
