@@ -444,10 +444,12 @@ class Corrections(NamedTuple):
     """What simulations have found where the model is too optimistic. They apply to other sizes of the system too.
 
     `ratios` has the simulated over the modelled latency, by the names of the metric, its subject and the situation.
+    `passed_times` has, by the same names, the modelled seconds that have passed. A ratio applies only above them.
     """
 
     ratios: tuple[tuple[tuple[str, str, str], float], ...] = ()
     collapses: tuple[Collapse, ...] = ()
+    passed_times: tuple[tuple[tuple[str, str, str], float], ...] = ()
 
 
 NO_CORRECTIONS = Corrections()

@@ -1,4 +1,4 @@
-"""A seeded simulation confirms each pass of a system, and the design that a search recommends."""
+"""A seeded simulation confirms each pass of a system, its headroom, its forecast, and the designs of a search."""
 
 from dataclasses import replace
 
@@ -165,6 +165,86 @@ def test_a_failed_region_does_not_confirm_a_failed_zone(monkeypatch):
     failures = simulate_as(monkeypatch, 0.01, 0.02)
     confirmation.confirm(modest(regions=["us-east-1", "eu-west-1"], targets={"tolerate": "region"})._model)
     assert set(failures) == {("region",), ("zone",)}
+
+
+def collapse_above(monkeypatch, survived):
+    """Let a trial collapse if the utilisation exceeds a function of the nodes."""
+
+    def trial_of(state, subjects):
+        collapses = state.utilisation("api") > survived(state.network.nodes["api"])
+        return trial.Trial({}, "api" if collapses else "")
+
+    monkeypatch.setattr(confirmation, "trial_of", trial_of)
+
+
+def at_load(plan, factor, change=()):
+    rate = factor * plan.system.requests[0].rate
+    return plan.replace(**dict(change), **{"requests.page.rate": rate, "workload.growth": None}).evaluate()
+
+
+@pytest.mark.slow
+def test_the_load_that_the_headroom_names_does_not_collapse():
+    """The model alone has 76%."""
+    plan = retrying(100)
+    headroom = plan.evaluate().headroom
+    assert at_load(plan, 1 + headroom).holds
+    assert not at_load(plan, 1.1 * (1 + headroom)).holds
+
+
+@pytest.mark.parametrize(("rate", "least"), [(100, 130), (139, 139)])
+def test_the_headroom_ends_before_a_collapse_and_never_below_a_load_that_passes(monkeypatch, rate, least):
+    collapse_above(monkeypatch, lambda nodes: 0.7)  # 140 requests/s
+    verdict = retrying(rate).evaluate()
+    assert verdict.holds
+    assert least <= rate * (1 + verdict.headroom) <= 140
+
+
+def test_a_latency_that_a_simulation_refutes_at_a_higher_load_lowers_only_the_headroom(monkeypatch):
+    def trial_of(state, subjects):
+        p99 = state.response("page").quantile(0.99) * (1.5 if state.load > 2 else 1.0)
+        return trial.Trial({"page": {"p99": trial.Percentile(0.99 * p99, p99)}})
+
+    monkeypatch.setattr(confirmation, "trial_of", trial_of)
+    plan = retrying(20, {"p99": "200 ms"}, attempts=1, timeout="1 h")
+    verdict = plan.evaluate()
+    p99_at_limit = SystemState(plan.system, 1 + verdict.headroom).response("page").quantile(0.99)
+    assert verdict.requests["p99"][0] == pytest.approx(modelled_p99(plan))
+    assert 1.5 * p99_at_limit == pytest.approx(0.2, rel=0.02)
+
+
+def test_one_run_confirms_both_a_pass_and_its_headroom():
+    trial._simulated.cache_clear()
+    assert modest("50 ms", targets={"utilisation": "70%"}).evaluate().headroom == pytest.approx(0.7 * 9600 / 100 - 1)
+    assert trial._simulated.cache_info().misses == 1
+
+
+def test_the_headroom_of_the_recommended_option_ends_before_a_collapse(monkeypatch):
+    collapse_above(monkeypatch, lambda nodes: 0.7)
+    option = retrying(200).evaluate().recommended
+    assert option.change == {"services.api.nodes": 2}
+    assert 260 <= 200 * (1 + option.headroom) <= 280
+
+
+@pytest.mark.parametrize("fragile_nodes", [1, 2], ids=["today's size", "a step"])
+def test_each_size_of_a_forecast_passes_until_the_next_step(monkeypatch, fragile_nodes):
+    collapse_above(monkeypatch, lambda nodes: 0.4 if nodes == fragile_nodes else 1.0)
+    plan = retrying(70).replace(**{"workload.growth": "200%", "targets.utilisation": "50%"})
+    outlook = plan.forecast()._outlook
+    last_months = {size: month for month, size in enumerate(outlook.sizes)}
+    assert len(outlook.sizes) == 12
+    assert outlook.runs_out() == outlook.steps[0].month
+    for size, month in last_months.items():
+        assert at_load(plan, outlook.paths.peak[0, month], size.fix.change).holds
+
+
+def test_explore_and_pareto_list_only_sizes_that_survive(monkeypatch):
+    collapse_above(monkeypatch, lambda nodes: 0.7)
+    plan = retrying(price=1_000)
+    designs = plan.explore(**{"services.api.workers": [4, 5]})
+    nodes = designs.to_frame().set_index("design")["nodes"]
+    assert [nodes[f"services.api.workers = {workers}"] for workers in (4, 5)] == [2, 1]
+    assert designs.change == {"services.api.workers": 5}
+    assert plan.pareto().to_frame()["nodes"].min() == 2
 
 
 def test_a_failure_is_not_simulated(no_simulation):

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import cached_property, partial
+from itertools import chain
 from typing import Any
 
 from ..._planner.checks import COST, Check
@@ -12,7 +13,7 @@ from ..._planner.moves import MoveChoice
 from ..._planner.situations import MEAN
 from ...services.components import Corrections
 from ..cluster_model.state.uncertain_defaults import Stated, Variation
-from ..system_model.confirmation import confirm, with_corrections
+from ..system_model.confirmation import confirm, confirm_headroom, with_corrections
 from ..system_model.connections import is_described
 from ..system_model.measurements import CONNECTIONS, UTILISATION
 from ..system_model.model import SystemModel
@@ -73,14 +74,16 @@ class SystemDecision(Decision[SystemModel]):
         return with_corrections(model, confirm(model).corrections)
 
     def search_with(self, choice: MoveChoice, horizon: float) -> Search[SystemModel]:
-        """Search in the model, and again with corrections if a simulation refutes the recommendation."""
+        """Search in the model, and again if a simulation refutes the recommendation or its headroom."""
         decision = self
         for _ in range(MAX_SEARCHES):
             search = Decision.search_with(decision, choice, horizon)
             corrections = decision.planned.system._corrections
             fixes = filter(None, (search.recommended, search.fix))
             models = dict.fromkeys(model for fix in fixes for model in (fix.sized_for, fix.model))
-            simulated_corrections = (confirm(model).corrections for model in models)
+            recommended_models = [] if search.recommended is None else [search.recommended.model]
+            confirmations = chain(map(confirm, models), map(confirm_headroom, recommended_models))
+            simulated_corrections = (confirmation.corrections for confirmation in confirmations)
             if (new := next((other for other in simulated_corrections if other != corrections), None)) is None:
                 return search
             changes: dict[str, Any] = {

@@ -23,7 +23,7 @@ from ..cluster_model.wording.transient_warnings import rebuild_note
 from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
 from ..file.tables.timeline import Timeline
-from ..system_model.confirmation import Confirmation, confirm, with_corrections
+from ..system_model.confirmation import Confirmation, confirm_headroom, with_corrections
 from ..system_model.figures import time_text, utilisation_text
 from ..system_model.measurements import CONNECTIONS, LAGS, LATENCIES, PERCENTILES
 from ..system_model.model import SystemModel
@@ -92,7 +92,7 @@ class SystemEvaluation(Verdict[SystemModel]):
 
     @cached_property
     def _planned(self) -> SystemModel:
-        """The system behind the planner's interface, with the corrections of a simulation that refutes its pass."""
+        """The system behind the planner's interface, corrected where a simulation refutes its pass or its headroom."""
         return with_corrections(self._modelled, self._confirmation.corrections)
 
     @cached_property
@@ -102,7 +102,7 @@ class SystemEvaluation(Verdict[SystemModel]):
     @cached_property
     def _confirmation(self) -> Confirmation:
         is_simulated = self._is_simulated and self._unvaried is None
-        return confirm(self._modelled) if is_simulated else Confirmation(self.system._corrections)
+        return confirm_headroom(self._modelled) if is_simulated else Confirmation(self.system._corrections)
 
     @cached_property
     def _words(self) -> SystemWording:

@@ -107,6 +107,9 @@ class GrowingModel(CapacityModel, Protocol):
     def sized_like(self, other: Self) -> Self:
         """Return the model with the sizes of another, and with its own demand."""
 
+    def corrected_by(self, trial: Self) -> Self:
+        """Return the model with what a simulation finds about the same design under another demand."""
+
     def reached(self, limit: LoadLimit) -> str:
         """Say what is the case at a limit: "the busiest node reaches its 70% limit"."""
 
@@ -227,6 +230,10 @@ class GrowingCluster(ClusterModel):
     def sized_like(self, other: Self) -> Self:
         """Return the cluster with the nodes of another."""
         return self.having(other.design)
+
+    def corrected_by(self, trial: Self) -> Self:
+        """Return the cluster as it is. Only a whole system is simulated."""
+        return self
 
     def reached(self, limit: LoadLimit) -> str:
         """Say what is the case at a limit."""

@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Any
 
@@ -16,7 +16,7 @@ from ..._planner.moves import REVERSIBLE_MOVES
 from ..cluster_model.state.resources import RATE_QUOTAS
 from .demand import DATA, FIRST_EVENT, PEAK, RETAINED, DemandPaths, event_loads, quantile
 from .models import GrowingModel, stores_data
-from .route import Grow, UpgradePath
+from .route import Grow, UpgradePath, has_at_most
 from .run_out import first_failing_month, over_budget
 
 MAX_ROUNDS = 12
@@ -52,12 +52,15 @@ class Size:
         The levels at which that happens, with a column for each month.
     fix : Fix
         The design as a change of today's plan.
+    is_corrected : bool
+        Whether a simulation has lowered its limits.
     """
 
     model: GrowingModel
     first: list[LoadLimit | None]
     limits: Floats = field(repr=False)
     fix: Fix[Any] = field(repr=False)
+    is_corrected: bool = False
 
     @property
     def nodes(self) -> int:
@@ -189,11 +192,9 @@ class Schedule:
             remedies = tuple(remedy for remedy in size.fix.remedies if remedy not in earlier.fix.remedies)
             if earlier is size or not REVERSIBLE_MOVES.issuperset(Fix(earlier.model, size.model, {}, remedies).moves):
                 continue
-            design = UpgradePath(self.model).next_design(earlier.fix, month, self._grow(levels, month))
-            if design is not None and all(
-                nodes <= size.model.nodes[name] for name, nodes in design.model.nodes.items()
-            ):
-                return self.size_of(design)
+            smaller_size = self._next_size(earlier, UpgradePath(self.model), month, levels)
+            if smaller_size is not None and has_at_most(smaller_size.fix, size.model.nodes):
+                return smaller_size
         return size
 
     def first_shortage(self, size: Size, start: int, confidence: float) -> int | None:
@@ -270,8 +271,7 @@ class Schedule:
         """
         last_month = int(months.max())
         if self.is_certain:
-            design = route.next_design(size.fix, last_month, self._grow(demand.max(axis=1), last_month))
-            return None if design is None else self.size_of(design)
+            return self._next_size(size, route, last_month, demand.max(axis=1))
         share_per_kind = share
         for _ in range(MAX_ROUNDS):
             served_share = self._served_share(size, demand, months)
@@ -281,16 +281,28 @@ class Schedule:
             while share_per_kind < 1 and (levels <= size.limits[:, last_month] * (1 + 1e-9)).all():
                 share_per_kind = min(share_per_kind + max((share - served_share) / 2, 1e-3), 1.0)
                 levels = quantile(demand, share_per_kind, axis=1)
-            design = route.next_design(size.fix, last_month, self._grow(levels, last_month))
-            if size is self.today and design is size.fix:
+            next_size = self._next_size(size, route, last_month, levels)
+            if next_size is size is self.today:
                 # The limit of today's size sets the run-out date, so a level just above that limit must add nodes.
-                design = route.next_design(size.fix, last_month, self._grow(levels * (1 + 2 * TOLERANCE), last_month))
-            if design is None:
+                next_size = self._next_size(size, route, last_month, levels * (1 + 2 * TOLERANCE))
+            if next_size is None:
                 return None
-            size = self.size_of(design)
+            size = next_size
             if size is not self.today:  # a bisection ends below the true limit, and these levels have passed
                 size.limits[:, last_month] = np.maximum(size.limits[:, last_month], levels)
         return size
+
+    def _next_size(self, size: Size, route: UpgradePath, month: int, levels: Floats) -> Size | None:
+        """Return the next size on a route that serves some levels, also after its simulation. None if none is found."""
+        grow = self._grow(levels, month)
+        for _ in range(MAX_ROUNDS):
+            design = route.next_design(size.fix, month, grow)
+            if design is None:
+                return None
+            size = self.size_of(design)
+            if not size.is_corrected or holds(grown_model := grow(size.model), without_cost(grown_model)):
+                return size
+        return None
 
     def _grow(self, levels: Floats, month: int) -> Grow:
         return partial(self.at, levels=levels, month=month)
@@ -332,6 +344,8 @@ class Schedule:
     def _measure_size(self, design: Fix[Any]) -> Size:
         """Find the limits of a size. Those of the load can fall as the data outgrow a cache."""
         model: GrowingModel = design.model
+        if model is not self.model:  # the verdict has simulated today's design
+            model = model.corrected_by(self.with_data(model, 1.0))
         data = np.median(self.paths.data, axis=0)
         months_covered = len(data) if model is self.model else self.months
         first_limits, levels = self._load_limits(model, 1.0)
@@ -351,7 +365,10 @@ class Schedule:
         if self.model.retained:
             retained_limit, max_retained = self._data_limit(model, self.paths.mean, partial(model.at, 1.0, 1.0, {}))
         limits = np.insert(limits, [DATA, DATA], [[max_data], [max_retained]], axis=0)
-        return Size(model, [first_limits[0], data_limit, retained_limit, *first_limits[1:]], limits, design)
+        first = [first_limits[0], data_limit, retained_limit, *first_limits[1:]]
+        if model is design.model:
+            return Size(model, first, limits, design)
+        return Size(model, first, limits, replace(design, model=model), is_corrected=True)
 
     def with_data(self, model: GrowingModel, data: float) -> GrowingModel:
         """Return a design under today's load with more data. Each group of events has the load of the peak."""

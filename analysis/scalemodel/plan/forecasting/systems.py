@@ -13,6 +13,7 @@ from ..cluster_model.state.bill import ON_DEMAND
 from ..cluster_model.state.resources import stored_bytes
 from ..cluster_model.wording.transient_warnings import rebuild_clause
 from ..system_model.bills import on_demand_ratio_of
+from ..system_model.confirmation import confirm_headroom, with_corrections
 from ..system_model.measurements import UTILISATION
 from ..system_model.model import SystemModel
 from ..system_model.sizes import changed_sizes, with_sizes
@@ -141,6 +142,10 @@ class GrowingSystem(SystemModel):
     def sized_like(self, other: Self) -> Self:
         """Return the system with the nodes and partitions of another."""
         return self.having(with_sizes(self.system, changed_sizes(self.system, other.system)))
+
+    def corrected_by(self, trial: Self) -> Self:
+        """Return the system with the corrections that confirm the headroom of its design under another demand."""
+        return with_corrections(self, confirm_headroom(trial).corrections)
 
     def reached(self, limit: LoadLimit) -> str:
         """Say what is the case at a limit."""

@@ -1,4 +1,4 @@
-"""The simulation that confirms a system's pass. What it refutes becomes a correction of the model."""
+"""The simulation that confirms a system's pass and its headroom. What it refutes becomes a correction of the model."""
 
 import math
 from collections.abc import Iterator, Sequence
@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import NamedTuple, TypeVar
 
 from ..._planner.checks import Check, Target, holds, without_cost
+from ..._planner.headroom import headroom
 from ..._planner.situations import LEVELS, Situation
 from ...services.components import Collapse, Corrections, System
 from ...services.network import original_name
@@ -21,6 +22,9 @@ MIN_MODEL_ERROR = 1.1
 
 SURVIVAL_TRIALS = 4
 """The bisections that find the share of a load at which a system no longer collapses."""
+
+ROUNDING_MARGIN = 1 + 1e-9
+"""Keeps a figure that has passed within its own limit when it is computed again."""
 
 Model = TypeVar("Model", bound=MeasuredSystem)
 
@@ -60,14 +64,41 @@ def with_corrections(model: Model, corrections: Corrections) -> Model:
 
 def confirm(model: MeasuredSystem) -> Confirmation:
     """Simulate a system that meets its targets in the model. A failure is never turned into a pass."""
+    return _confirm_at(model, 1.0) if _needs_simulation(model) else Confirmation(model.system._corrections)
+
+
+def confirm_headroom(model: MeasuredSystem) -> Confirmation:
+    """Confirm a pass, and then correct the model until the load that its headroom names passes too.
+
+    The further corrections apply only above today's figures, so they leave the verdict as it is.
+    """
+    confirmation = confirm(model)
+    model = with_corrections(model, confirmation.corrections)
+    while _needs_simulation(model) and 1 < (factor := headroom(model).factor) < math.inf:
+        corrected_model = with_corrections(model, _confirm_at(model, factor).corrections)
+        if headroom(corrected_model).factor >= factor:
+            break
+        model = corrected_model
+    return confirmation._replace(corrections=model.system._corrections)
+
+
+def _time_targets(model: MeasuredSystem) -> list[Target]:
+    return [target for target in model.targets if target.metric in TIMES and target.limit is not None]
+
+
+def _needs_simulation(model: MeasuredSystem) -> bool:
+    return bool(_time_targets(model) or has_retries(model.system)) and holds(model, without_cost(model))
+
+
+def _confirm_at(model: MeasuredSystem, factor: float) -> Confirmation:
+    """Simulate a multiple of the load. Above 1, today's load has passed already."""
     corrections = model.system._corrections
-    if not holds(model, without_cost(model)):
-        return Confirmation(corrections)
     unconfirmed: list[str] = []
     for group in model.independent:
-        targets = [target for target in group.targets if target.metric in TIMES and target.limit is not None]
+        targets = _time_targets(group)
         passed: list[Situation] = []
-        for situation in _hardest_first(group) if targets or has_retries(group.system) else ():
+        for today in _hardest_first(group) if targets or has_retries(group.system) else ():
+            situation = replace(today, load=factor * today.load)
             corrected_group = with_corrections(group, corrections)
             if any(_is_milder(situation, other, group.system) for other in passed) or any(
                 Check(corrected_group, Target(UTILISATION, 1.0, collapse.component, implicit=True), situation).missed
@@ -75,20 +106,38 @@ def confirm(model: MeasuredSystem) -> Confirmation:
                 if collapse.component in group.system.parts
             ):
                 continue
+            if factor == 1 and targets and _passes_with_more_load(group, today, targets, headroom(model).factor):
+                passed.append(situation)
+                continue
             finding = _simulated(group.state(situation), targets)
             unconfirmed += finding.unconfirmed
             if finding.collapsed:
                 collapse = _collapse(group, situation, targets, finding.collapsed)
+                if factor > 1:
+                    uses = (group.utilisation(collapse.component, other) for other in _hardest_first(group))
+                    collapse = collapse._replace(utilisation=max(collapse.utilisation, ROUNDING_MARGIN * max(uses)))
                 corrections = corrections._replace(collapses=(*corrections.collapses, collapse))
             elif finding.ratios:
-                ratios = {
-                    (target.metric.name, target.subject, situation.name): ratio
-                    for target, ratio in finding.ratios.items()
-                }
-                corrections = corrections._replace(ratios=tuple((dict(corrections.ratios) | ratios).items()))
+                ratios = dict(corrections.ratios)
+                passed_times = dict(corrections.passed_times)
+                for target, ratio in finding.ratios.items():
+                    key = target.metric.name, target.subject, situation.name
+                    ratios[key] = ratio
+                    passed_times[key] = ROUNDING_MARGIN * group.modelled_time(target, today) if factor > 1 else 0.0
+                corrections = Corrections(tuple(ratios.items()), corrections.collapses, tuple(passed_times.items()))
             else:
                 passed.append(situation)
     return Confirmation(corrections, tuple(dict.fromkeys(unconfirmed)))
+
+
+def _passes_with_more_load(
+    model: MeasuredSystem, situation: Situation, targets: Sequence[Target], factor: float
+) -> bool:
+    """Return whether a higher load shows that a situation passes. The run for the headroom then serves both."""
+    harder = replace(situation, load=factor * situation.load)
+    if math.isinf(factor) or not _is_milder(situation, harder, model.system):
+        return False
+    return not any(_simulated(model.state(harder), targets, compared_with=model.state(situation)))
 
 
 def _hardest_first(model: MeasuredSystem) -> list[Situation]:
@@ -130,7 +179,8 @@ def _worst_placements(state: SystemState, targets: Sequence[Target]) -> Iterator
         yield max(state.placements, key=lambda placement: max(map(placement.busy, placement.system.parts)))
 
 
-def _simulated(state: SystemState, targets: Sequence[Target]) -> _Finding:
+def _simulated(state: SystemState, targets: Sequence[Target], compared_with: SystemState | None = None) -> _Finding:
+    """Simulate a state, and compare its latencies with the targets and with the model of that state or another."""
     ratios: dict[Target, float] = {}
     unconfirmed: list[str] = []
     for placement in dict.fromkeys(_worst_placements(state, targets)):
@@ -140,7 +190,7 @@ def _simulated(state: SystemState, targets: Sequence[Target]) -> _Finding:
         if trial.is_too_short:
             unconfirmed.append("")
         for target in targets:
-            modelled = max(_modelled(other, target) for other in state.placements)
+            modelled = max(_modelled(other, target) for other in (compared_with or state).placements)
             for copy in _copies(placement, target):
                 if copy not in trial.percentiles:
                     unconfirmed.append(target.subject)

@@ -1,7 +1,7 @@
 """Find the minimum sizes of variants of a system. A group of components is resized only if a variant affects it."""
 
 import math
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import product
@@ -89,10 +89,10 @@ class SystemSizer:
         }
         return replace(sized_system, parts=priced_parts)
 
-    def corrected(self, system: System) -> System:
-        """Return a system with the corrections under which its fewest nodes also pass a simulation."""
+    def corrected(self, system: System, size: Callable[[System], System | None] | None = None) -> System:
+        """Return a system with the corrections under which a size passes a simulation, by default its fewest nodes."""
         for _ in range(MAX_SEARCHES):
-            sized_system = self.fewest_nodes(system, {})
+            sized_system = self.fewest_nodes(system, {}) if size is None else size(system)
             if sized_system is None:
                 break
             corrections = confirm(SystemModel(sized_system)).corrections
@@ -208,6 +208,14 @@ class SystemSearch:
             return system
         return model._with_guarantees_of(self.current._decision.planned).system
 
+    def smallest_confirmed(self, combination: Combination, objective: str = "cost") -> System | None:
+        """Return the `smallest` size of a combination that also passes a simulation."""
+
+        def size(system: System) -> System | None:
+            return self.smallest(combination._replace(system=system), objective)
+
+        return combination.system and size(self.sizes.corrected(combination.system, size))
+
     def propose(self, combination: Combination, sized_system: System) -> Fix[Any] | None:
         """Return a sized combination as a proposal, or None if it does not pass the checks."""
         assert combination.system is not None
@@ -276,9 +284,15 @@ class SystemSearch:
             objective_value, tie_breaker = figures if minimises_cost else figures[::-1]
             return design_rank(objective_value, tie_breaker, len(combination.change), is_over_budget=over_budget)
 
-        proposals = (
-            self.propose(combination, model.system) for combination, model in sorted(feasible_models, key=rank)
-        )
+        ranked_models = sorted(feasible_models, key=rank)
+        for _ in ranked_models[1:]:  # a simulation can enlarge the first design, so that another takes its place
+            combination = ranked_models[0][0]
+            if (system := self.smallest_confirmed(combination, objective)) is not None:
+                ranked_models[0] = combination, SystemModel(system)
+                ranked_models.sort(key=rank)
+            if ranked_models[0][0] is combination:
+                break
+        proposals = (self.propose(combination, model.system) for combination, model in ranked_models)
         rivals: list[Fix[Any]] = []
         for proposal in filter(None, proposals):
             rivals += filter(None, [proposal, self._in_safer_zones(proposal)])
@@ -300,7 +314,9 @@ class SystemSearch:
     def meets_targets(self, system: System) -> bool:
         """Return whether a system meets the targets of the plan, whichever targets it was sized for."""
         model = SystemModel(self.with_targets(system))
-        return model.priced_cost <= (self.system.cost or math.inf) and all(map(holds, model.independent))
+        if model.priced_cost > (self.system.cost or math.inf) or not all(map(holds, model.independent)):
+            return False
+        return confirm(model).corrections == system._corrections
 
     def with_targets(self, system: System) -> System:
         """Return the components of a system with the requests and the targets of the plan."""
