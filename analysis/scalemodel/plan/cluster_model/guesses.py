@@ -202,7 +202,8 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the node latency",
         label="node latency",
         key="latency.read",
-        default="that of the store. Writes are a guess until they are stated, or observed at the plan's write level",
+        default="that of the store. The latency of writes is assumed until it is stated or observed at the plan's "
+        "write level",
         range=f"÷{LATENCY_UNCERTAINTY:g} to ×{LATENCY_UNCERTAINTY:g}",
         measure="Read the p99 that clients see into observed.read_p99 and write_p99, or set [latency] from a load "
         "test.",

@@ -191,14 +191,14 @@ def legend_of(options: Sequence[EvaluatedOption]) -> str:
     parts = [label for part, label in PART_LABELS.items() if any(part in bill.parts for bill in bills)]
     sentences = [
         f"The cost covers {listed(parts)}." if parts else "",
-        f"Shown are the {options[0].downtime_label} and the p99{whose}{' (~: a guess)' * has_guess}.",
+        f"Shown are the {options[0].downtime_label} and the p99{whose}{' (~: assumed)' * has_guess}.",
     ]
     ages = {age for option in options if option.has_figures for age in option.stale_ages}
     if ages:
         sentences.append(f"A stale read misses a write that is {listed(map(format_time, sorted(ages)), 'or')} old.")
     sentences.append(_lost_writes_legend(options))
     if any(option.decision.unconfirmed for option in options):
-        sentences.append(f"{UNCONFIRMED_MARK} marks a pass that is not confirmed, because a guess can reverse it.")
+        sentences.append(f"{UNCONFIRMED_MARK} marks a pass that is not confirmed: an assumed default can reverse it.")
     return joined(*sentences)
 
 
