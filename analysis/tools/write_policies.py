@@ -13,8 +13,12 @@ def written() -> str:
 
 
 def _policy_table() -> str:
-    rows = (f"| `{row['policy']}` | {row['what']} |\n" for row in catalogue().to_dict("records"))
+    rows = (f"| `{row['policy']}` | {_first_sentence(row['what'])} |\n" for row in catalogue().to_dict("records"))
     return "| policy | rule |\n|---|---|\n" + "".join(rows)
+
+
+def _first_sentence(text: str) -> str:
+    return text.partition(". ")[0].removesuffix(".") + "."
 
 
 if __name__ == "__main__":

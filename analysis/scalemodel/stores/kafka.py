@@ -134,7 +134,7 @@ KAFKA = Store(
         Rule(
             "placement.takeover",
             TAKEOVER,
-            "the session timeout is 9 s, and real stalls took 10.7 to 12.7 s",
+            "the session timeout is 9 s, and real stalls last a few seconds longer",
             CONFIG_DOCS,
         ),
         Rule(
