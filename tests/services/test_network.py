@@ -526,3 +526,15 @@ def test_routes_with_equal_calls_are_computed_once(monkeypatch):
     assert verdict.requests["p99"].tolist() == pytest.approx([math.log(100) / 400] * 3, rel=0.01)
     assert [check.target.subject for check in verdict._decision.missed] == ["route 1"]
     assert len(computed) == 1
+
+
+@pytest.mark.parametrize("store", [POSTGRES, {"nodes": 3, "workers": 4}], ids=["postgres", "plain"])
+@pytest.mark.parametrize("load", [{"rate": 10}, {"users": 10, "think_time": "1 s"}], ids=["rate", "users"])
+def test_a_latency_may_have_an_infinite_variance(store, load):
+    """Hardly any call waits, so the p99 is that of the Pareto distribution."""
+    pareto = {"law": "pareto", "scale": "1 ms", "shape": 1.5}
+    latency = {"read": pareto, "contention": 0} if "system" in store else pareto
+    plan = plan_of(["db"], rate=0, request=load, stores={"db": store | {"latency": latency}})
+    assert p99_of(plan) == pytest.approx(0.001 * 100 ** (1 / 1.5), rel=0.03)
+    twice = plan.replace(**{"requests.page.calls": ["db", "db"]})
+    assert p99_of(twice) == pytest.approx(simulated_p99(twice), rel=0.1)

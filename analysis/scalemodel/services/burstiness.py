@@ -22,6 +22,7 @@ from numpy.typing import NDArray
 
 from .._base.arrays import Floats
 from ..capacity import erlang
+from ..latency import Latency
 from .components import Part, Steps, System
 
 Spectrum = NDArray[np.complex128]
@@ -33,6 +34,9 @@ MAX_STEPS = 250
 
 MAX_WORKERS = 200
 """Larger groups use the wait probability of this many workers."""
+
+FAR_TAIL_SHARE = 1e-4
+"""The slowest calls, which are a tenth of those beyond the highest percentile that a plan can limit."""
 
 
 class Burstiness(NamedTuple):
@@ -134,8 +138,18 @@ def interpolated_erlang_c(workers: float, utilisation: float) -> float:
 
 def service_scv(part: Part) -> float:
     """Return the squared coefficient of variation of a component's service time."""
-    mean = part.latency.mean()
-    return part.latency.var() / mean**2 if mean else 0.0
+    return scv_of(part.latency)
+
+
+def scv_of(latency: Latency) -> float:
+    """Return the squared coefficient of variation of a latency. An infinite one is taken without the far tail."""
+    mean = latency.mean()
+    if math.isfinite(variance := latency.var()):
+        return variance / mean**2 if mean else 0.0
+    late_shares = np.geomspace(FAR_TAIL_SHARE, 1.0, 200)
+    times = latency.quantile(1 - late_shares)
+    weights = np.diff(late_shares, prepend=0.0)
+    return float(weights @ times**2 / (weights @ times) ** 2 - 1)
 
 
 def _gamma(frequencies: Floats, mean: float, scv: float) -> Spectrum:

@@ -16,7 +16,7 @@ import numpy as np
 
 from .._base.arrays import Floats
 from .._base.special import root
-from .burstiness import service_scv
+from .burstiness import scv_of, service_scv
 from .components import FULL, Part, System
 from .finite_source import FiniteSourceQueue, finite_source_queue, thread_queue
 from .grid import ServiceTime, Transform, discretize, sums
@@ -340,7 +340,7 @@ class ClosedResponseTimes(ResponseTimes):
         busy = min(load.share, MAX_OPEN_UTILISATION) * load.pools.size
         open_queue = isolated_queue(load.pools.size, busy, {1: 1.0})
         groups = float(calls.sum()) / load.rate * load.pools.processes
-        scv = load.holding_time.var() / work**2
+        scv = scv_of(load.holding_time)
         previous_seconds = self._mean_times.get((load.store, f"pool of {load.owner}"), work)
 
         def queue_for(seconds: float, kind: int | None = None) -> FiniteSourceQueue:

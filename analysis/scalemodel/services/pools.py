@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from ..latency import Constant, Latency
 from ..stores.connection_limits import Pools
+from .burstiness import scv_of
 from .call_mix import CallFlow, flows_to, in_flight, mixed_latency, on_busiest_node
 from .components import Level, Part, Steps, System
 from .queueing import WorkerQueue, balanced_queue, isolated_queue
@@ -126,9 +127,7 @@ def pool_queue(system: System, arrivals: Mapping[str, Arrivals], load: PoolLoad,
     if owner.routing == "round robin":
         calling_share = load.rate / arrivals[owner.name].rate
         in_turn = round(1 / (1 - calling_share * (1 - 1 / load.pools.processes))) if calling_share < 1 + 1e-9 else 1
-        return round_robin_queue(
-            in_turn, load.pools.size, busy, load.holding_time.var() / load.holding_time.mean() ** 2
-        )
+        return round_robin_queue(in_turn, load.pools.size, busy, scv_of(load.holding_time))
     elsewhere_ratio = max(_open_requests(system, arrivals, owner) / load.busy - 1, 0.0)
     return balanced_queue(load.pools.processes, load.pools.size, busy, elsewhere_ratio)
 
