@@ -140,6 +140,9 @@ MACHINE_HALVES = {"4xlarge": "2xlarge", "2xlarge": "xlarge", "xlarge": "large"}
 NOT_HARDWARE = ("partitions", "minReplicas", "minReplicaCount", "minSyncReplicas", "availability_zone_count", "config")
 """Numbers that are settings. An autoscaled service is judged at its maximum."""
 
+STANDBYS = ("replicas_per_node_group", "num_replicas_per_shard", "instances")
+"""Numbers whose half only removes copies, because the primary serves all requests."""
+
 
 def halved(value):
     """Return half of a number, a quantity or a machine; None for any other value."""
@@ -204,7 +207,7 @@ def test_half_of_any_hardware_is_judged_or_named_as_not_checked(tmp_path, name):
         compare(result, old, new, policy)
         is_named = any(path[-1] in row.name and "not checked" in row.new for row in result.inputs)
         is_judged = result.figures["headroom"] < old.figures["headroom"] or is_busier(new, old)
-        only_loses_copies = name == "KafkaTopic" or path[-1] in ("replicas_per_node_group", "num_replicas_per_shard")
+        only_loses_copies = name == "KafkaTopic" or path[-1] in STANDBYS
         is_judged |= only_loses_copies and "weakens the guarantees" in " ".join(result.notes)
         if not (is_judged or is_named or result.problems):
             unnoticed.append((path, result.inputs))
