@@ -517,3 +517,10 @@ def test_the_advice_covers_all_components_if_one_store_needs_faster_nodes():
         assert part in answer._advice_sentences
     fixed = {"stores.seats.nodes": 6, "services.shop.nodes": 5, "stores.catalog.capacity": 1_600}
     assert plan.replace(**fixed).evaluate().holds
+
+
+@pytest.mark.parametrize(("capacity", "multiple"), [(250, "2.5"), (998, "10"), (99_200, "992")])
+def test_a_large_headroom_has_no_decimal(capacity, multiple):
+    web = {"nodes": 1, "capacity": capacity, "latency": "5 ms"}
+    plan = Plan.of(requests={"page": {"rate": 100, "service": "web"}}, services={"web": web})
+    assert f"up to {multiple} times the current load" in plan.evaluate()._finding

@@ -103,7 +103,8 @@ def headroom_text(words: Wording, limit: LoadLimit, data_factor: float = math.in
     if replacement := words.unlimited(limit):
         return replacement
     extra_load = limit.factor - 1
-    headroom = f"{extra_load:.0%}" if extra_load < 1 else f"up to {limit.factor:,.1f} times the current load"
+    multiple = f"{limit.factor:.1f}" if round(limit.factor, 1) < 10 else f"{limit.factor:,.0f}"
+    headroom = f"{extra_load:.0%}" if extra_load < 1 else f"up to {multiple} times the current load"
     if extra_load < MIN_HEADROOM_SHOWN:
         headroom = f"less than {MIN_HEADROOM_SHOWN:.0%}"
     is_data_tighter = round(data_factor, 2) < round(limit.factor, 2) - MIN_HEADROOM_SHOWN
