@@ -4,6 +4,7 @@ import matplotlib.pyplot as plt
 import pytest
 
 from scalemodel import Plan, compare
+from scalemodel.plan.search.comparison.comparison_rows import _guarantees
 from scalemodel.plan.search.comparison.option_table import legend_of, rows_of_options
 
 REGIONS = ["eu-west-1", "us-east-1", "us-west-2"]
@@ -65,6 +66,10 @@ def test_a_row_has_the_price_of_its_choice(three):
     assert [row["writes lost with"] for row in cells.values()] == ["1 region", "1 node", "3 nodes"]
     assert [row["stale reads"] == "never" for row in cells.values()] == [True, False, True]
     assert cells["global"]["read p99"] == "80 ms"
+
+
+def test_the_full_table_also_names_the_region_that_loses_writes(three):
+    assert dict(_guarantees(three._distinct))["writes lost with"] == ["2 nodes or a region", "1 node", "3 nodes"]
 
 
 def test_the_answer_explains_its_choice_and_its_cells(three):
