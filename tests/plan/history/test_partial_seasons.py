@@ -1,0 +1,76 @@
+"""A short season need not fill calendar months. Its days count once, and return in their own month."""
+
+import numpy as np
+import pandas as pd
+import pytest
+
+from scalemodel.plan.history.history import History
+from scalemodel.plan.history.trend import Trend
+
+
+def forecast(first, last, factor):
+    """Return the trend of daily peaks that grow by 30% per year, and the true peaks and means of the next 12 months."""
+    dates = pd.date_range(first, pd.Timestamp(last) + pd.offsets.MonthEnd(12))
+    noise = np.random.default_rng(0).normal(0, 0.01, len(dates))
+    load = pd.Series(1000 * 1.3 ** (np.arange(len(dates)) / 365) * np.exp(noise) * factor(dates), dates)
+    past = load[:last].to_numpy()
+    days = load[:last].index.to_numpy().astype("datetime64[D]").astype(np.int64)
+    future = load[dates > last].resample("MS")
+    return Trend(History(days, past, past, 86_400.0, past[-28:].mean())), future.max(), future.mean()
+
+
+def between(dates, first, last):
+    day = dates.strftime("%m-%d")
+    return (day >= first) & (day <= last)
+
+
+def sale(dates):
+    return np.where(between(dates, "10-08", "10-17"), 2.5, 1)
+
+
+SHAPES = {
+    "a season from the 27th": lambda dates: np.where(between(dates, "10-27", "12-31"), 2, 1),
+    "a season until the 3rd": lambda dates: np.where(between(dates, "09-01", "11-03"), 2, 1),
+    "a season from the 20th": lambda dates: np.where(between(dates, "10-20", "12-31"), 2, 1),
+    "a sale": sale,
+    "a sale and a monthly run": lambda dates: np.maximum(sale(dates), np.where(dates.day == 15, 2, 1)),
+    "a sale that multiplies a monthly run": lambda dates: sale(dates) * np.where(dates.day == 15, 2, 1),
+    "a busy month that multiplies a monthly run": lambda dates: 2.0 ** (dates.month == 10) * 2.0 ** (dates.day == 15),
+    "a sale and one seen twice": lambda dates: sale(dates) * np.where(between(dates, "04-10", "04-19"), 2.5, 1),
+}
+
+
+@pytest.mark.parametrize("shape", SHAPES)
+def test_each_month_has_its_own_peak(shape):
+    trend, peaks, _ = forecast("2025-03-01", "2026-06-30", SHAPES[shape])
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert np.median(paths, axis=0) == pytest.approx(peaks.to_numpy(), rel=0.12)
+    assert 1 < np.quantile(paths.max(axis=1), 0.95) / peaks.max() < 1.3
+
+
+def test_a_sale_raises_the_mean_of_its_month_by_its_share_of_the_days():
+    trend, _, means = forecast("2025-03-01", "2026-06-30", sale)
+    paths = trend.paths(trend.history.first_month_ahead, 12).mean
+    assert np.median(paths, axis=0) == pytest.approx(means.to_numpy(), rel=0.1)
+
+
+def test_a_smaller_sale_in_the_last_month_is_no_fall():
+    def factor(dates):
+        return np.where(between(dates, "09-01", "09-10"), np.where(dates.year == 2025, 2.5, 1.8), 1)
+
+    trend, peaks, _ = forecast("2025-03-01", "2026-09-30", factor)
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.05)
+    assert 0.2 <= trend.growth <= 0.35
+
+
+def test_a_launch_in_the_last_days_is_no_sale():
+    trend, peaks, _ = forecast("2025-03-01", "2026-06-30", lambda dates: sale(dates) * 1.5 ** (dates >= "2026-06-19"))
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.05)
+
+
+def test_the_rest_of_a_fall_starts_no_second_season():
+    def factor(dates):
+        return 2.0 ** (dates.month == 10) * 1.02 ** (dates >= "2025-08-01") * 0.98 ** (dates >= "2025-11-01")
+
+    trend, _, _ = forecast("2025-03-01", "2026-06-30", factor)
+    assert [len(season.months) for season in trend.short_seasons] == [1]
