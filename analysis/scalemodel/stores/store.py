@@ -104,7 +104,7 @@ class Store:
     segments : Segments, optional
         The parts in which a log deletes its messages.
     follower_read_caveat : str
-        The doubt about a plan whose reads from followers can be stale.
+        The warning about a plan whose reads from followers can be stale.
     """
 
     name: str
