@@ -146,7 +146,7 @@ def test_the_record_needs_no_search_or_simulation(path, monkeypatch):
     for name in ("search", "search_with", "estimates", "outlook", "limit"):
         monkeypatch.delattr(Decision, name)
     monkeypatch.delattr("scalemodel.plan.evaluation.scenarios.odds.simulate_scenarios")
-    monkeypatch.delattr("scalemodel.plan.evaluation.system_evaluation.confirm")
+    monkeypatch.delattr("scalemodel.plan.evaluation.system_evaluation.confirm_headroom")
     assert counts(" ".join(note.text for note in caveats_of(plan).on_input)) == ONCE
 
 
