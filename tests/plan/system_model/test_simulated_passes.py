@@ -201,15 +201,14 @@ def test_the_headroom_ends_before_a_collapse_and_never_below_a_load_that_passes(
 
 def test_a_latency_that_a_simulation_refutes_at_a_higher_load_lowers_only_the_headroom(monkeypatch):
     def trial_of(state, subjects):
-        p99 = state.response("page").quantile(0.99) * (1.5 if state.load > 2 else 1.0)
+        p99 = state.response("page").quantile(0.99) * (5.0 if state.load > 6 else 1.0)
         return trial.Trial({"page": {"p99": trial.Percentile(0.99 * p99, p99)}})
 
     monkeypatch.setattr(confirmation, "trial_of", trial_of)
     plan = retrying(20, {"p99": "200 ms"}, attempts=1, timeout="1 h")
     verdict = plan.evaluate()
-    p99_at_limit = SystemState(plan.system, 1 + verdict.headroom).response("page").quantile(0.99)
     assert verdict.requests["p99"][0] == pytest.approx(modelled_p99(plan))
-    assert 1.5 * p99_at_limit == pytest.approx(0.2, rel=0.02)
+    assert 5.5 < 1 + verdict.headroom <= 6
 
 
 def test_one_run_confirms_both_a_pass_and_its_headroom():

@@ -1,7 +1,7 @@
 """The simulation that confirms a system's pass and its headroom. What it refutes becomes a correction of the model."""
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple, TypeVar
 
@@ -21,7 +21,7 @@ MIN_MODEL_ERROR = 1.1
 """The simulation decides only if the lower end of its interval exceeds this multiple of the model's figure."""
 
 SURVIVAL_TRIALS = 4
-"""The bisections that find the share of a load at which a system no longer collapses."""
+"""The bisections that find the share of a load at which a simulation no longer refutes the model."""
 
 ROUNDING_MARGIN = 1 + 1e-9
 """Keeps a figure that has passed within its own limit when it is computed again."""
@@ -120,10 +120,12 @@ def _confirm_at(model: MeasuredSystem, factor: float) -> Confirmation:
             elif finding.ratios:
                 ratios = dict(corrections.ratios)
                 passed_times = dict(corrections.passed_times)
+                passing = [today, _hardest_passing(group, today, situation.load, targets)] if factor > 1 else []
                 for target, ratio in finding.ratios.items():
                     key = target.metric.name, target.subject, situation.name
                     ratios[key] = ratio
-                    passed_times[key] = ROUNDING_MARGIN * group.modelled_time(target, today) if factor > 1 else 0.0
+                    times = (group.modelled_time(target, other) for other in passing)
+                    passed_times[key] = ROUNDING_MARGIN * max(times, default=0.0)
                 corrections = Corrections(tuple(ratios.items()), corrections.collapses, tuple(passed_times.items()))
             else:
                 passed.append(situation)
@@ -204,15 +206,32 @@ def _simulated(state: SystemState, targets: Sequence[Target], compared_with: Sys
     return _Finding(ratios, "", unconfirmed)
 
 
+def _bisected(passes: Callable[[float], bool], low: float, high: float) -> tuple[float, float]:
+    for _ in range(SURVIVAL_TRIALS):
+        middle = (low + high) / 2
+        low, high = (middle, high) if passes(middle) else (low, middle)
+    return low, high
+
+
+def _hardest_passing(model: MeasuredSystem, today: Situation, max_load: float, targets: Sequence[Target]) -> Situation:
+    """Find the highest load that passes. A ratio alone would give far less, because it grows with the load."""
+
+    def passes(load: float) -> bool:
+        finding = _simulated(model.state(replace(today, load=load)), targets)
+        return not (finding.ratios or finding.collapsed)
+
+    return replace(today, load=_bisected(passes, today.load, max_load)[0])
+
+
 def _collapse(model: MeasuredSystem, situation: Situation, targets: Sequence[Target], component: str) -> Collapse:
     """Find the utilisation of a component that a system survives, by simulating lower loads on the same nodes."""
     fixed_parts = {name: replace(part, scale=None) for name, part in model.state(situation).system.parts.items()}
     system = replace(model.system, parts=fixed_parts)
-    low, high = 0.0, situation.load
-    for _ in range(SURVIVAL_TRIALS):
-        middle = (low + high) / 2
-        survives = not _simulated(state_in(system, replace(situation, load=middle)), targets).collapsed
-        low, high = (middle, high) if survives else (low, middle)
+
+    def survives(load: float) -> bool:
+        return not _simulated(state_in(system, replace(situation, load=load)), targets).collapsed
+
+    low, high = _bisected(survives, 0.0, situation.load)
     utilisation = state_in(system, replace(situation, load=low or high / 2)).use(component)
     attempts = tuple((name, part.attempts) for name, part in system.parts.items() if part.attempts > 1)
     return Collapse(component, min(utilisation, math.nextafter(model.utilisation(component, situation), 0.0)), attempts)
