@@ -84,6 +84,29 @@ def test_the_p99_has_the_slow_requests_that_the_quietest_stage_lacked():
     assert fit_plan(log).laws["read"].quantile([0.5, 0.99]) == pytest.approx(log.law.quantile([0.5, 0.99]), rel=0.2)
 
 
+def in_whole_seconds(log):
+    """Return a log with the second of each response, as in an access log."""
+    return Measurement.of([log.rows()._replace(time=np.floor(log.time + log.low), step=1.0)])
+
+
+@pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
+@pytest.mark.parametrize("sale_rate", [75, 120])
+def test_requests_that_only_a_spike_has_do_not_bring_its_queue_into_the_idle_latency(sale_rate, logged):
+    rng = np.random.default_rng(0)
+    usual, sale = arrivals(rng, (300, 30)), 150 + arrivals(rng, (30, sale_rate))
+    log, _ = served(rng, 4, ("GET /home", 0.04, usual), ("GET /sale", 0.04, sale))
+    assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(0.087, rel=0.35)  # the p99 of the work
+
+
+@pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
+@pytest.mark.parametrize(("workers", "utilisation"), [(1, 0.7), (4, 0.9)])
+def test_slow_requests_that_only_a_busy_stage_has_are_in_the_p99(workers, utilisation, logged):
+    rng = np.random.default_rng(0)
+    cheap, costly = arrivals(rng, (300, 30)), 150 + arrivals(rng, (150, utilisation * workers / 0.2))
+    log, _ = served(rng, workers, ("GET /home", 0.001, cheap), ("GET /search", 0.2, costly))
+    assert 0.25 < fit_plan(logged(log)).laws["read"].quantile(0.99) < 0.6  # the p99 of the work is 0.27 s or 0.34 s
+
+
 def test_in_an_access_log_paths_with_numbers_are_one_kind_and_refusals_another(tmp_path):
     requests = [("/item/1", 200), ("/item/b2?x=1", 200), ("/cart", 200), ("/item/1", 401)]
     line = '192.0.2.1 - - [02/Mar/2026:10:00:00 +0000] "GET {} HTTP/1.1" {} 5 0.010\n'

@@ -3,6 +3,7 @@
 import numpy as np
 
 from .._base.arrays import Bools, Floats, Ints
+from .saturation import MAX_LOAD_VARIATION
 from .sustained import MIN_DEVIATIONS, rows_by_kind
 
 MIN_REQUESTS_OF_KIND = 10
@@ -14,6 +15,7 @@ def mix_weights(kind: Ints, count: Floats, in_sample: Bools, load: Floats) -> Fl
 
     The quietest stage of a test may have mostly cheap requests. A kind of which the sample has too few to be weighted
     gets more from the rows with the lowest `load`. It gets no more than it needs, because they may have queued.
+    Rows with an infinite load are never added.
     """
     totals = np.bincount(kind, count)
     sampled = np.bincount(kind, count * in_sample)
@@ -25,9 +27,31 @@ def mix_weights(kind: Ints, count: Floats, in_sample: Bools, load: Floats) -> Fl
         if sampled[index] < MIN_REQUESTS_OF_KIND:
             order = rows[np.argsort(load[rows], kind="stable")]
             last = min(int(np.searchsorted(np.cumsum(count[order]), MIN_REQUESTS_OF_KIND)), len(order) - 1)
-            is_chosen |= load[rows] <= load[order[last]]
-        weights[rows] = is_chosen * expected[index] / count[rows][is_chosen].sum()
+            is_chosen |= np.isfinite(load[rows]) & (load[rows] <= load[order[last]])
+        if is_chosen.any():
+            weights[rows] = is_chosen * expected[index] / count[rows][is_chosen].sum()
     return weights * (sampled.sum() / (weights * count).sum()) if differs.any() else weights
+
+
+def met_queue(kind: Ints, start: Floats, latency: Floats, successes: Floats, in_sample: Bools, step: float) -> Bools:
+    """Return the rows of kinds that a sample lacks that were slowed by waiting, and so say little of their kind.
+
+    The kinds that the sample has show the wait: it is the time by which the last such request before a row
+    exceeded its mean latency in the sample. A later one may have waited for the row itself. With timestamps that are
+    rounded to a `step`, the row may have started that much later.
+    """
+    sampled = np.bincount(kind, successes * in_sample)
+    is_known = (sampled >= MIN_REQUESTS_OF_KIND)[kind]
+    has_queued = np.zeros_like(in_sample)
+    if is_known.all() or not is_known.any():
+        return has_queued
+    usual_latency = np.bincount(kind, successes * in_sample * latency) / sampled.clip(1)
+    known = np.flatnonzero(is_known & (successes > 0))
+    known = known[np.argsort(start[known], kind="stable")]
+    waits = np.append(0.0, latency[known] - usual_latency[kind[known]])
+    wait = np.maximum(*(waits[np.searchsorted(start[known], start[~is_known] + delay)] for delay in (0, step)))
+    has_queued[~is_known] = latency[~is_known] > MAX_LOAD_VARIATION * (latency[~is_known] - wait)
+    return has_queued
 
 
 def main_kinds(kind: Ints, count: Floats, seconds: Floats, windows: int) -> Bools:
