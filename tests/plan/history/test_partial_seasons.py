@@ -5,7 +5,7 @@ import pandas as pd
 import pytest
 
 from scalemodel.plan.history.history import History
-from scalemodel.plan.history.trend import Trend
+from scalemodel.plan.history.trend import Trend, TrendWithoutSpikes
 
 
 def forecast(first, last, factor):
@@ -36,6 +36,7 @@ SHAPES = {
     "a sale and a monthly run": lambda dates: np.maximum(sale(dates), np.where(dates.day == 15, 2, 1)),
     "a sale that multiplies a monthly run": lambda dates: sale(dates) * np.where(dates.day == 15, 2, 1),
     "a busy month that multiplies a monthly run": lambda dates: 2.0 ** (dates.month == 10) * 2.0 ** (dates.day == 15),
+    "a sale and busy weekends": lambda dates: 2.5 ** between(dates, "10-08", "10-15") * 1.5 ** (dates.day_of_week > 4),
     "a sale and one seen twice": lambda dates: sale(dates) * np.where(between(dates, "04-10", "04-19"), 2.5, 1),
 }
 
@@ -74,3 +75,44 @@ def test_the_rest_of_a_fall_starts_no_second_season():
 
     trend, _, _ = forecast("2025-03-01", "2026-06-30", factor)
     assert [len(season.months) for season in trend.short_seasons] == [1]
+
+
+@pytest.mark.parametrize("last", ["2026-11-30", "2026-12-03", "2026-12-09"])
+def test_the_end_of_a_season_in_the_last_month_counts_once(last):
+    trend, _, _ = forecast("2025-06-01", last, lambda dates: np.where(between(dates, "10-01", "11-08"), 1.8, 1))
+    assert trend.next_peak == pytest.approx(trend.history.peaks[-20:].max(), rel=0.06)
+
+
+def test_a_holiday_after_a_season_is_not_the_ordinary_load():
+    def factor(dates):
+        return 2.0 ** between(dates, "11-01", "12-10") * 0.6 ** ~between(dates, "01-07", "12-17")
+
+    trend, _, _ = forecast("2025-09-01", "2027-01-06", factor)
+    assert trend.next_peak == pytest.approx(1000 * 1.3 ** (17 / 12), rel=0.06)
+
+
+def test_a_spike_within_a_sale_can_be_left_out():
+    trend, peaks, _ = forecast("2025-03-01", "2026-06-30", lambda dates: sale(dates) * 2.0 ** (dates == "2025-10-10"))
+    paths = TrendWithoutSpikes(trend.history).paths(trend.history.first_month_ahead, 12).peak
+    assert np.median(paths, axis=0) == pytest.approx(peaks.to_numpy(), rel=0.12)
+
+
+@pytest.mark.parametrize("last_day", ["09-10", "09-20", "09-30"])
+def test_a_sale_in_the_last_month_ends_with_it_however_long_it_was(last_day):
+    def factor(dates):
+        return 2.0 ** np.where(dates.year == 2025, between(dates, "09-01", "09-10"), between(dates, "09-01", last_day))
+
+    trend, peaks, _ = forecast("2025-03-01", "2026-09-30", factor)
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.05)
+
+
+def test_a_smaller_sale_does_not_lower_the_measured_growth():
+    trend, _, _ = forecast(
+        "2025-09-01", "2026-10-31", lambda dates: sale(dates) ** np.where(dates.year == 2025, 1, 0.6)
+    )
+    assert trend.measured_growth == pytest.approx(0.3, abs=0.05)
+
+
+def test_the_first_days_of_a_season_are_no_spike():
+    trend, _, _ = forecast("2025-03-01", "2026-06-30", SHAPES["a season from the 27th"])
+    assert trend.spikes == []
