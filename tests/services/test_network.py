@@ -180,6 +180,22 @@ def test_competing_consumers_in_three_regions_have_the_lag_that_they_have_in_one
     assert simulate(system, calls=3e5, progress=False).percentile("jobs", 0.99)[1] == pytest.approx(lag, rel=0.1)
 
 
+@pytest.mark.parametrize("workers", [2, 8], ids=["a thread per worker", "more workers"])
+def test_consumers_near_a_service_make_up_for_those_with_a_round_trip_to_it(workers):
+    """A message takes 55, 115 or 125 ms, by region. Europe alone could not handle a third of them with 4 threads."""
+    worker = {"calls": ["api"], "threads": 2, "workers": workers}
+    api = {"nodes": 6, "workers": 16, "latency": "50 ms", "regions": 1}
+    plan = with_consumers(queue=RABBITMQ, rate=100).replace(
+        **{"services.api": api}, **{f"services.worker.{key}": value for key, value in worker.items()}
+    )
+    state = SystemState(plan.system)
+    held_share = 100 * (0.055 + 0.115 + 0.125) / 3 / 12
+    assert state.threads("worker") == pytest.approx(held_share, rel=0.01)
+    simulated = simulate(plan.system, calls=3e5, progress=False)
+    assert simulated.components.set_index("component").loc["worker", "threads"] == pytest.approx(held_share, rel=0.03)
+    assert state.lag("jobs").quantile(0.99) == pytest.approx(simulated.percentile("jobs", 0.99)[1], rel=0.1)
+
+
 def test_the_consumers_of_separate_clusters_do_not_help_each_other():
     """Each region is M/M/1 with 5 of 10 messages/s."""
     system = with_competing_consumers(3, {"queues.jobs.span": "per_region", "services.worker.latency": "100 ms"})

@@ -470,12 +470,22 @@ class ResponseTimes:
     def handling_time(self, part: Part) -> ServiceTime:
         """Return the time of a consumer's work and calls for one message. An overloaded callee is judged by itself."""
         if part.name not in self._handling_times:
-            calls = self.downstream(part).with_probability(miss_ratio(part, part.name in self.cold)).completed
-            calls = calls if calls.any() else NO_DELAY
+            calls = sum(
+                (share * self._calls_of_message(copy) for share, copy in self._competitors(part)), np.zeros_like(NEVER)
+            )
             mean = self.shared.handling.setdefault(part.name, part.latency.mean() + self.mean(calls))
             response = calls * discretize(part.latency, self.width).transform
             self._handling_times[part.name] = from_masses(masses(response), self._step, mean)
         return self._handling_times[part.name]
+
+    def _calls_of_message(self, part: Part) -> Transform:
+        calls = self.downstream(part).with_probability(miss_ratio(part, part.name in self.cold)).completed
+        return calls if calls.any() else NO_DELAY
+
+    def _competitors(self, part: Part) -> list[tuple[float, Part]]:
+        """Return the copies whose threads serve one queue with this one, each with its share of the messages."""
+        copies = [self.system.parts[name] for name in part._competitors] or [part]
+        return [(copy._share_of_queue(self.nodes), copy) for copy in copies]
 
     def _thread_loads(self, part: Part) -> tuple[int, list[tuple[float, float]]]:
         """Return the threads of each queue of a consumer, and their `loads`."""
@@ -516,18 +526,22 @@ class ResponseTimes:
         if part.name in self._threaded_consumers:
             return self._consumer_thread_wait(part)
         if part.name not in self._thread_waits:
-            self._thread_waits[part.name] = NO_DELAY  # ends the recursion
-            request_steps = self.request_calls(part)
-            response = (1 - sum(share for share, _ in request_steps)) * self._node(part).completed
-            for share, steps in request_steps:
-                response = response + share * self._node(part, steps).completed
-            holding_time = from_masses(
-                masses(response), self._step, self.shared.held.setdefault(part.name, self.mean(response))
-            )
-            self._thread_waits[part.name] = (
-                queue.wait(holding_time) if (queue := self._thread_queue(part, holding_time)) else NEVER
-            )
+            copies = self._competitors(part)
+            self._thread_waits |= {copy.name: NO_DELAY for _, copy in copies}  # ends the recursion
+            response = sum((share * self._time_in_thread(copy) for share, copy in copies), np.zeros_like(NEVER))
+            for _, copy in copies:
+                mean = self.shared.held.setdefault(copy.name, self.mean(response))
+                holding_time = from_masses(masses(response), self._step, mean)
+                queue = self._thread_queue(copy, holding_time)
+                self._thread_waits[copy.name] = queue.wait(holding_time) if queue else NEVER
         return self._thread_waits[part.name]
+
+    def _time_in_thread(self, part: Part) -> Transform:
+        request_steps = self.request_calls(part)
+        response = (1 - sum(share for share, _ in request_steps)) * self._node(part).completed
+        for share, steps in request_steps:
+            response = response + share * self._node(part, steps).completed
+        return response
 
     def _thread_queue(self, part: Part, holding_time: ServiceTime) -> WorkerQueue | None:
         """Return the queue for threads with the given holding time; None if there are too few threads."""

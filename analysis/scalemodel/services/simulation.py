@@ -215,8 +215,11 @@ def simulate_copies(
     with np.errstate(divide="ignore", invalid="ignore"):  # a component may have no nodes, or no thread limit
         worker_use = busy_workers / (queues * workers)
         thread_use = np.where(threads > 0, held_threads / (queues * threads), np.nan)
-    for i, name in enumerate(system.parts):
+    for i, (name, part) in enumerate(system.parts.items()):
         worker_use[i] = tables.store_utilisations.get(name, worker_use[i])
+        if part._competitors and part.threads:  # a message takes a free thread in any region
+            is_competitor = np.array([other in part._competitors for other in system.parts])
+            thread_use[i] = held_threads[is_competitor].sum() / threads[is_competitor].sum()
     groups = {  # their utilisation still holds the raw counters
         name: replace(group, utilisation=np.where(np.isnan(worker_use), 0.0, worker_use))
         for name, group in (result.parts or {tables.groups[0]: result}).items()
