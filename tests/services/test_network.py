@@ -554,3 +554,16 @@ def test_a_latency_may_have_an_infinite_variance(store, load):
     assert p99_of(plan) == pytest.approx(0.001 * 100 ** (1 / 1.5), rel=0.03)
     twice = plan.replace(**{"requests.page.calls": ["db", "db"]})
     assert p99_of(twice) == pytest.approx(simulated_p99(twice), rel=0.1)
+
+
+@pytest.mark.parametrize("shape", [1.8, 2, 2.01, 2.1])
+def test_a_long_timeout_does_not_change_the_median_of_a_heavy_tail(shape):
+    """The timeout widens the grid, on which the latency then fits although most of its variance does not."""
+    store = {"nodes": 3, "workers": 1, "latency": {"law": "pareto", "scale": "1 ms", "shape": shape}}
+    plain, with_timeout = (
+        SystemState(plan_of(["db"], 1_000, stores={"db": store | keys}).system).response("page")
+        for keys in ({}, {"timeout": "3 s"})
+    )
+    assert with_timeout.served == pytest.approx(1, abs=0.005)
+    assert with_timeout.quantile(0.5) == pytest.approx(plain.quantile(0.5), rel=0.03)
+    assert with_timeout.quantile(0.9) == pytest.approx(plain.quantile(0.9), rel=0.05)

@@ -173,9 +173,20 @@ def discretize(latency: Latency, width: float) -> ServiceTime:
             mean=latency.mean(),
             limited_mean=limited_mean,
             survival=survival,
-            mean_residual=(latency.var() / latency.mean() + latency.mean()) / 2,
+            mean_residual=_mean_residual(latency, width),
         )
     return ServiceTime(step=step, mean=latency.mean(), limited_mean=limited_mean, survival=survival)
+
+
+def _mean_residual(latency: Latency, width: float) -> float:
+    """Return the mean remaining time of a service in progress, without the time beyond the grid.
+
+    The few calls beyond the grid can cause most of the variance. A sum of rectangles bounds the rest from above.
+    """
+    mean = latency.mean()
+    times = np.concatenate([[0.0], np.geomspace(min(mean, width) / 100, width, 1024)])
+    max_mean_square = float(latency.sf(times[:-1]) @ np.diff(times**2))
+    return min(latency.var() / mean + mean, max_mean_square / mean) / 2
 
 
 def from_masses(mass: Floats, step: float, mean: float) -> ServiceTime:
