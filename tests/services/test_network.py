@@ -567,3 +567,22 @@ def test_a_long_timeout_does_not_change_the_median_of_a_heavy_tail(shape):
     assert with_timeout.served == pytest.approx(1, abs=0.005)
     assert with_timeout.quantile(0.5) == pytest.approx(plain.quantile(0.5), rel=0.03)
     assert with_timeout.quantile(0.9) == pytest.approx(plain.quantile(0.9), rel=0.05)
+
+
+ENDLESS = {"latency": {"law": "pareto", "scale": "1 ms", "shape": 1}}
+
+
+@pytest.mark.parametrize(
+    ("call", "tables", "key"),
+    [
+        ("db", {"stores": {"db": POSTGRES | ENDLESS}}, "stores.db.latency"),
+        ("db", {"stores": {"db": POSTGRES | {"latency": {"write": ENDLESS["latency"]}}}}, "stores.db.latency"),
+        ("api", {"services": {"api": API | ENDLESS}}, "services.api.latency"),
+        ({"to": "api"} | ENDLESS, {"services": {"api": API}}, "latency of the call of api"),
+        ("q", {"queues": {"q": {"system": "sqs", "consumer": "api"} | ENDLESS}, "services": {"api": API}}, "q.latency"),
+    ],
+    ids=["reads", "writes", "service", "call", "queue"],
+)
+def test_a_latency_with_an_infinite_mean_is_refused(call, tables, key):
+    with pytest.raises(InputError, match=f"{key} has an infinite mean"):
+        plan_of([call], **tables).evaluate()

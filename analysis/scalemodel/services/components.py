@@ -651,3 +651,9 @@ def _calls_in(steps: Steps) -> Iterator[Call]:
 def without_retries(system: System) -> System:
     """Return the system without retries, which would inflate the load of an overloaded component."""
     return replace(system, parts={name: replace(part, attempts=1) for name, part in system.parts.items()})
+
+
+def check_finite_mean(latency: Latency, key: str) -> None:
+    """Refuse a latency that would keep any number of workers busy."""
+    if math.isinf(latency.mean()):
+        raise InputError(f"{key} has an infinite mean, so no node keeps up with it: set a Pareto shape above 1")

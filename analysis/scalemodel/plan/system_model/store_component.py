@@ -11,7 +11,16 @@ import numpy as np
 from ..._base.array_cache import array_cache
 from ...capacity.cluster_latency import Smooth
 from ...latency import Histogram, Latency
-from ...services.components import NO_WORK, Level, Part, ServerConnections, StoreResponse, System, without_retries
+from ...services.components import (
+    NO_WORK,
+    Level,
+    Part,
+    ServerConnections,
+    StoreResponse,
+    System,
+    check_finite_mean,
+    without_retries,
+)
 from ...services.network import networks
 from ...services.passed_keys import MissedCaches
 from ...services.saturation import without_queueing_delay
@@ -309,6 +318,8 @@ def load_shape(rate: float, peak: float) -> Load:
 
 def store_part(name: str, design: Design, workload: Workload, spreads_to: int = 0, **callers: Any) -> Part:
     """Return a component of a system that keeps the rules of its store. Its callers replace the store's clients."""
+    for latency in filter(None, (design.latency.read, design.latency.write)):
+        check_finite_mean(latency, f"stores.{name}.latency")
     server = ServerConnections(pooler=design.connections.pooler, system=product_of(design))
     design = replace(design, connections=replace(design.connections, clients=None, pooler=None, in_flight=None))
     design = replace(design, clients=design.clients and replace(design.clients, _counts_timeouts=False))

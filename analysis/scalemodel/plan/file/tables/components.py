@@ -15,7 +15,7 @@ from ...cluster_model.design.node import Node, on_demand_ratio
 from ...machines.managed_machines import component_system, known_machine, system_machine
 from .amounts import YearlyPrice
 from .connections import ConnectionCount, PoolerTable
-from .latency import DistributionTable, distribution_of
+from .latency import DistributionTable, service_time_of
 from .limits import MAX_STATED_NODES
 from .names import system_name
 from .observed import ObservedCacheTable, ObservedCpuTable
@@ -49,7 +49,7 @@ class CallTable(StrictTable):
             every_node=self.every_node,
             latency=None
             if self.latency is None
-            else distribution_of(self.latency, f"latency of the call of {self.to}"),
+            else service_time_of(self.latency, f"latency of the call of {self.to}"),
         )
 
 
@@ -131,7 +131,7 @@ class ComponentTable(CallersTable):
     def build(self, name: str, kind: Kind, stores: Collection[str]) -> Part:
         """Return the component."""
         _check.whole(self.nodes, f"{COMPONENT_TABLES[kind]}.{name}.nodes", 1, MAX_STATED_NODES)
-        latency = distribution_of(self.latency, f"{COMPONENT_TABLES[kind]}.{name}.latency")
+        latency = service_time_of(self.latency, f"{COMPONENT_TABLES[kind]}.{name}.latency")
         if self.capacity is None and self.workers is None:
             raise InputError(
                 f"{COMPONENT_TABLES[kind]}.{name} has neither capacity nor workers: "

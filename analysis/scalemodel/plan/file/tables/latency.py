@@ -14,6 +14,7 @@ from ...._base.check import nearest
 from ...._io.files import HeldData
 from ....errors import InputError
 from ....latency.data import Interpolated
+from ....services.components import check_finite_mean
 from ...cluster_model.design.design import Latencies
 from ...quantity import quantity
 from .errors import unknown_key_message
@@ -52,6 +53,13 @@ def distribution_of(stated: DistributionTable | float, where: str) -> latency.La
     if set(parameters) == {"constant"}:
         return DistributionTable(law="constant", value=parameters["constant"]).build(where)  # type: ignore[call-arg]
     return stated.build(where)
+
+
+def service_time_of(stated: DistributionTable | float, where: str) -> latency.Latency:
+    """Return the stated latency of a call in a system."""
+    distribution = distribution_of(stated, where)
+    check_finite_mean(distribution, where)
+    return distribution
 
 
 @lru_cache(maxsize=4096)  # a system that is read again must find the latency of every component

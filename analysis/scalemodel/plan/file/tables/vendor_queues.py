@@ -26,7 +26,7 @@ from ...system_model.brokers import machine_limits
 from .amounts import YearlyPrice
 from .cluster import TrafficPrices
 from .components import CallEntry, CallersTable, Rate, call_of
-from .latency import DistributionTable, distribution_of
+from .latency import DistributionTable, service_time_of
 from .names import store_name, word
 from .values import Amount, Bandwidth, Bytes, CodeTable, Cores, Down, Whole, Within
 
@@ -96,7 +96,7 @@ class VendorQueueTable(CallersTable):
         latency = (
             from_percentiles(queue.latency)
             if self.latency is None
-            else distribution_of(self.latency, f"{table_key}.latency")
+            else service_time_of(self.latency, f"{table_key}.latency")
         )
         machine = self.machine and system_machine(
             self.machine, component_system(self.system), key=f"{table_key}.machine"
