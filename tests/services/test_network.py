@@ -556,17 +556,20 @@ def test_a_latency_may_have_an_infinite_variance(store, load):
     assert p99_of(twice) == pytest.approx(simulated_p99(twice), rel=0.1)
 
 
-@pytest.mark.parametrize("shape", [1.8, 2, 2.01, 2.1])
-def test_a_long_timeout_does_not_change_the_median_of_a_heavy_tail(shape):
-    """The timeout widens the grid, on which the latency then fits although most of its variance does not."""
-    store = {"nodes": 3, "workers": 1, "latency": {"law": "pareto", "scale": "1 ms", "shape": shape}}
+HEAVY_TAILS = [{"law": "pareto", "scale": "1 ms", "shape": shape} for shape in (1.8, 2, 2.01, 2.1)]
+
+
+@pytest.mark.parametrize("latency", [*HEAVY_TAILS, {"p50": "0.3 ms", "p99": "30 ms"}], ids=str)
+def test_a_long_timeout_does_not_change_the_percentiles_of_a_heavy_tail(latency):
+    """The timeout widens the grid, on which the latency then fits although much of its variance does not."""
+    store = {"nodes": 3, "workers": 1, "latency": latency}
     plain, with_timeout = (
         SystemState(plan_of(["db"], 1_000, stores={"db": store | keys}).system).response("page")
-        for keys in ({}, {"timeout": "3 s"})
+        for keys in ({}, {"timeout": "2 s"})
     )
-    assert with_timeout.served == pytest.approx(1, abs=0.005)
-    assert with_timeout.quantile(0.5) == pytest.approx(plain.quantile(0.5), rel=0.03)
-    assert with_timeout.quantile(0.9) == pytest.approx(plain.quantile(0.9), rel=0.05)
+    assert with_timeout.served == pytest.approx(1, abs=0.01)
+    for share in (0.5, 0.9, 0.99):
+        assert with_timeout.quantile(share) == pytest.approx(plain.quantile(share), rel=0.03)
 
 
 ENDLESS = {"latency": {"law": "pareto", "scale": "1 ms", "shape": 1}}

@@ -83,7 +83,7 @@ class ServiceTime(ArrayHolder):
     survival : float64[CELLS + 1]
         ``P(service time > t)`` at the grid points.
     mean_residual : float, optional
-        Mean remaining time of a service in progress, if the distribution fits on the grid.
+        Mean remaining time of a service in progress, up to the end of the grid, if the distribution fits on it.
     """
 
     step: float
@@ -166,27 +166,29 @@ def discretize(latency: Latency, width: float) -> ServiceTime:
     survival = latency.sf(times)
     midpoint_survival = latency.sf(times[:-1] + step / 2)
     limited_mean = np.concatenate([[0.0], np.cumsum(step / 6 * (survival[:-1] + 4 * midpoint_survival + survival[1:]))])
-    if survival[-1] < NEGLIGIBLE_TAIL:  # the distribution fits, so even a coarse grid must give the exact mean
-        limited_mean *= latency.mean() / limited_mean[-1]
+    if survival[-1] < NEGLIGIBLE_TAIL:  # the distribution fits, so even a coarse grid must give the exact means
+        mean_on_grid, mean_residual = _limited_means(latency, width)
+        limited_mean *= mean_on_grid / limited_mean[-1]
         return ServiceTime(
-            step=step,
-            mean=latency.mean(),
-            limited_mean=limited_mean,
-            survival=survival,
-            mean_residual=_mean_residual(latency, width),
+            step=step, mean=latency.mean(), limited_mean=limited_mean, survival=survival, mean_residual=mean_residual
         )
     return ServiceTime(step=step, mean=latency.mean(), limited_mean=limited_mean, survival=survival)
 
 
-def _mean_residual(latency: Latency, width: float) -> float:
-    """Return the mean remaining time of a service in progress, without the time beyond the grid.
+def _limited_means(latency: Latency, width: float) -> tuple[float, float]:
+    """Return the means of a service time and of the remaining time of one in progress, both limited to `width`.
 
-    The few calls beyond the grid can cause most of the variance. A sum of rectangles bounds the rest from above.
+    The few calls beyond the grid can cause most of the variance. A sum of rectangles, which bounds the rest from
+    above, shows whether they matter.
     """
     mean = latency.mean()
     times = np.concatenate([[0.0], np.geomspace(min(mean, width) / 100, width, 1024)])
-    max_mean_square = float(latency.sf(times[:-1]) @ np.diff(times**2))
-    return min(latency.var() / mean + mean, max_mean_square / mean) / 2
+    mean_square = float(latency.sf(times[:-1]) @ np.diff(times**2))
+    if latency.var() + mean**2 <= mean_square:
+        return mean, (latency.var() / mean + mean) / 2
+    late_times = width * np.geomspace(1.0, 1e6, 257)
+    mean_beyond = float(latency.sf(np.sqrt(late_times[:-1] * late_times[1:])) @ np.diff(late_times))
+    return mean - mean_beyond, (mean_square / 2 + width * mean_beyond) / mean
 
 
 def from_masses(mass: Floats, step: float, mean: float) -> ServiceTime:
