@@ -7,8 +7,10 @@ from reference.plain_network import closed_throughput, regional_p99
 from verdicts import advised_change
 
 from scalemodel.errors import InputError
+from scalemodel.latency import Pareto
 from scalemodel.plan import Plan
 from scalemodel.services import simulate, situation_of
+from scalemodel.services.burstiness import scv_of
 from scalemodel.services.regions import callees_without_trip
 from scalemodel.services.response_times import ResponseTimes
 from scalemodel.services.situations import scaled
@@ -95,6 +97,7 @@ CONSUMER_GROUPS = [  # the last column is the share of the messages that the bus
     ({"span": "per_region", "queue": ONE_CLUSTER | RABBITMQ}, ("node",), 1 / 10),
     ({"span": None, "queue": {"system": "sqs", "regions": 1, "nodes": None, "partitions": None}}, (), 1 / 12),
     ({"span": "per_region", "queue": {"regions": 2, "nodes": 6, "partitions": 16}}, (), 2 / 3 / 8),
+    (MOSTLY_US | {"span": "per_region", "queue": RABBITMQ | {"regions": 2, "nodes": 6}}, ("node",), 0.9 / 6),
     ({"queue": {"partitions": 2}}, (), 1 / 2),
     ({}, ("region",), 3 / 24),
     ({"queue": {"partitions": 20}}, ("node",), 2 / 20),
@@ -554,6 +557,12 @@ def test_a_latency_may_have_an_infinite_variance(store, load):
     assert p99_of(plan) == pytest.approx(0.001 * 100 ** (1 / 1.5), rel=0.03)
     twice = plan.replace(**{"requests.page.calls": ["db", "db"]})
     assert p99_of(twice) == pytest.approx(simulated_p99(twice), rel=0.1)
+
+
+def test_an_infinite_variance_is_that_of_calls_that_end_at_their_p9999():
+    end = 10_000 ** (1 / 1.5)
+    mean, mean_square = 3 - 2 / math.sqrt(end), 4 * math.sqrt(end) - 3
+    assert scv_of(Pareto(0.001, 1.5)) == pytest.approx(mean_square / mean**2 - 1, rel=0.01)
 
 
 HEAVY_TAILS = [{"law": "pareto", "scale": "1 ms", "shape": shape} for shape in (1.8, 2, 2.01, 2.1)]
