@@ -65,3 +65,41 @@ def test_a_number_in_place_of_a_table_with_free_names_gets_an_example(tmp_path):
 def test_no_unit_is_advised_for_a_share_that_is_too_large_in_any_unit(tmp_path):
     with pytest.raises(InputError, match=re.escape("hot_share must be between 0% and 100% (got 200)")):
         read(tmp_path, f'{CLUSTER}workload.popularity = {{ law = "hotset", hot_share = 200, hot_requests = "50%" }}')
+
+
+def test_an_index_overhead_that_can_be_a_percentage_is_refused(tmp_path):
+    with pytest.raises(InputError, match='index_overhead is 30 without a unit: write "30%" or "3000%"'):
+        read(tmp_path, f"{CLUSTER}placement.index_overhead = 30")
+    assert read(tmp_path, f"{CLUSTER}placement.index_overhead = 1.5").design.placing.index_overhead == 1.5
+
+
+STORE = (
+    SYSTEM.replace('service = "web"', 'service = "web", calls = ["db"]')
+    + '[stores.db]\nsystem = "cassandra"\nnodes = 3\nmachine = "i4i.large"\n'
+)
+
+
+@pytest.mark.parametrize(
+    ("key", "number", "readings"),
+    [
+        ("disk", 500, '"500 GB" or "500 B"'),
+        ("cluster.memory", 64, '"64 GB" or "64 B"'),
+        ("object_bytes", 2, '"2 kB" or "2 B"'),
+        ("cpu.read", 80, '"80 us" or "80 ms"'),
+        ("placement.index_overhead", 30, '"30%" or "3000%"'),
+    ],
+)
+def test_an_ambiguous_number_is_refused_in_the_store_of_a_system_too(key, number, readings, tmp_path):
+    with pytest.raises(InputError, match=f"stores.db.{key} is {number} without a unit: write {readings}"):
+        read(tmp_path, f"{STORE}{key} = {number}")
+    for index, spelling in enumerate(readings.split(" or ")):
+        plan = read(tmp_path, f"{STORE}{key} = {spelling}")
+        plan.to_toml(tmp_path / f"{index}.toml")
+        assert read_plan(tmp_path / f"{index}.toml") == plan
+
+
+@pytest.mark.parametrize("line", ["disk = 5e8", "memory = 67108864", "cpu.read = 0.2", "read_fraction = 0.7"])
+def test_a_store_keeps_the_plain_numbers_that_python_takes(line, tmp_path):
+    plan = read(tmp_path, STORE + line)
+    plan.to_toml(tmp_path / "saved.toml")
+    assert read_plan(tmp_path / "saved.toml") == plan

@@ -11,8 +11,8 @@ from ...._io.toml import printable, toml
 from ..tables.latency import is_one_distribution
 from ..tables.names import canonical_key, canonical_path
 from .editing import BaseDescription, as_number, path_of
-from .normalise import QUANTILES, with_base_units
-from .reading import find_files, model_of
+from .normalise import QUANTILES, model_of, with_base_units
+from .reading import find_files
 
 PER_PLACE_KEYS = ("regions", "zones", "replicas")
 """Keys whose table of places is one value."""

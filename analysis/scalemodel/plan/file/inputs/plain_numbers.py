@@ -13,8 +13,7 @@ from ....capacity.growth import IMPLAUSIBLE_GROWTH
 from ....errors import InputError
 from ..tables.amounts import Unavailability
 from ..tables.values import MIN_PLAIN_THROUGHPUT, Amount, Bandwidth, YearlyGrowth
-from .normalise import QUANTILES, amounts_at, as_in_a_file
-from .reading import model_of
+from .normalise import QUANTILES, amounts_at, as_in_a_file, model_of
 
 SHORT_NUMBERS = (1e-6, 1e6)
 """People choose a unit that keeps a number short: nobody writes 67108864 for gigabytes."""

@@ -22,8 +22,7 @@ from ....workload.traced import Recording
 from ...quantity import Quantiles
 from ..tables.latency import table_of_distribution
 from .kept_files import FILE_KEYS, KeyPath
-from .normalise import as_in_a_file, with_units
-from .reading import model_of
+from .normalise import as_in_a_file, model_of, with_units
 
 TABLES_OF_TABLES = ("requests", "services", "caches", "stores", "queues", "tables", "events", "alternatives")
 """Tables in which each entry gets its own heading."""
