@@ -15,7 +15,6 @@ from wording import ends_with, says, starts_with
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
-from scalemodel.plan.report.page import page as written
 
 SHOP = ROOT / "data/systems/shop.toml"
 
@@ -237,9 +236,9 @@ def test_a_report_shows_the_system(tmp_path):
 
 
 @pytest.mark.weekly
-def test_a_report_has_formatted_values_and_labelled_cells():
+def test_a_report_has_formatted_values_and_labelled_cells(tmp_path):
     """Each value has its unit, and the name of its column for screens where a row is a card."""
-    text = written(plan := shared_plan(SHOP), plan.ask)
+    text = shared_plan(SHOP).report(tmp_path / "shop.html").read_text(encoding="utf-8")
     cells = re.findall(r"<td.*?</td>", text, re.DOTALL)
     assert cells
     assert all("data-label=" in cell for cell in cells)
@@ -364,6 +363,12 @@ def test_exhausted_threads_do_not_lower_the_reported_capacity(rate, nodes):
     """50 threads of a node are held for 604 ms each: 82.8 requests/s."""
     outage = shared_plan(ROOT / "data/systems/slow_storage.toml")
     plan = outage.replace(**{"services.push.nodes": nodes, "requests.GET /destinations.rate": rate})
+    if nodes == 4:
+        # With a node down, the caller's 200 threads cannot keep three separate queues of 50 threads busy.
+        # Gordon and Newell's product form gives 241.9 requests/s for that closed network.
+        with_round_robin = plan.headroom().to_frame().set_index("down")
+        assert with_round_robin["requests_per_s"]["node"] == pytest.approx(241.9, rel=0.01)
+        plan = plan.replace(**{"services.push.routing": "least"})
     found = plan.headroom().to_frame().set_index("down")
     assert found["full_first"].tolist() == ["push (threads)"] * 3
     assert found["requests_per_s"]["nothing"] == pytest.approx(82.8 * nodes, rel=0.02)
