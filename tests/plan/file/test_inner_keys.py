@@ -92,6 +92,9 @@ STORE = (
 def test_an_ambiguous_number_is_refused_in_the_store_of_a_system_too(key, number, readings, tmp_path):
     with pytest.raises(InputError, match=f"stores.db.{key} is {number} without a unit: write {readings}"):
         read(tmp_path, f"{STORE}{key} = {number}")
+    (tmp_path / "system.toml").write_text(STORE, encoding="utf-8")
+    with pytest.raises(InputError, match=f"stores.db.{key} is {number} without a unit: write {readings}"):
+        read_plan(tmp_path / "system.toml", {f"stores.db.{key}": number})
     for index, spelling in enumerate(readings.split(" or ")):
         plan = read(tmp_path, f"{STORE}{key} = {spelling}")
         plan.to_toml(tmp_path / f"{index}.toml")
@@ -103,3 +106,13 @@ def test_a_store_keeps_the_plain_numbers_that_python_takes(line, tmp_path):
     plan = read(tmp_path, STORE + line)
     plan.to_toml(tmp_path / "saved.toml")
     assert read_plan(tmp_path / "saved.toml") == plan
+
+
+def test_the_small_price_that_advice_gives_the_cache_of_a_store_is_yearly(tmp_path):
+    store = f"{STORE}objects = 1e6\nalpha = 1\n"
+    advised = read(tmp_path, store + 'cache = { objects = 4_000, price = "5.2 / year" }')
+    plan = read(tmp_path, store + 'cache = { objects = 1_000, price = "1.3 / year" }')
+    assert plan.replace(**{"stores.db.cache.objects": 4000, "stores.db.cache.price": 5.2}) == advised
+    assert read(tmp_path, store + "cache = { objects = 4_000, price = 5.2 }") == advised  # as 0.14 saved it
+    with pytest.raises(InputError, match=re.escape('"5.2 / h"')):
+        plan.replace(**{"stores.db.cache.price": 5.2})

@@ -12,6 +12,7 @@ from ..tables.latency import is_one_distribution
 from ..tables.names import canonical_key, canonical_path
 from .editing import BaseDescription, as_number, path_of
 from .normalise import QUANTILES, model_of, with_base_units
+from .plain_numbers import question_store_numbers
 from .reading import find_files
 
 PER_PLACE_KEYS = ("regions", "zones", "replicas")
@@ -120,9 +121,9 @@ def parsed_for_tables(plan_tables: Mapping[str, Any], file: Path | None, values:
     parsed = {}
     for key, value in values.items():
         path = path_of(plan_tables, canonical_key(key))
-        tables = with_base_units(
-            reduce(lambda inner, name: {name: inner}, reversed(path), value), model_of(plan_tables)
-        )
+        typed_tables = reduce(lambda inner, name: {name: inner}, reversed(path), value)
+        tables = with_base_units(typed_tables, model_of(plan_tables))
+        question_store_numbers(typed_tables, model_of(plan_tables))
         if file is not None:
             find_files(file, tables)
         parsed[key] = reduce(getitem, path, tables)

@@ -12,7 +12,7 @@ import numpy as np
 from ....capacity.growth import IMPLAUSIBLE_GROWTH
 from ....errors import InputError
 from ..tables.amounts import Unavailability
-from ..tables.values import MIN_PLAIN_THROUGHPUT, Amount, Bandwidth, YearlyGrowth
+from ..tables.values import MIN_PLAIN_THROUGHPUT, Amount, Bandwidth, StrictTable, YearlyGrowth
 from .normalise import QUANTILES, amounts_at, as_in_a_file, model_of
 
 SHORT_NUMBERS = (1e-6, 1e6)
@@ -23,7 +23,7 @@ KEYS_IN_SECONDS = ("polling_interval", "start_delay", "window", "think_time", "t
 
 MAX_TIMEOUT = 100
 
-CACHE_SIZES = frozenset({"cache.objects", "cache.bytes"})
+CACHE_SIZES = ("objects", "bytes")
 """Advice sets one of these keys together with the yearly `cache.price`, which is a few dollars for a small cache."""
 
 
@@ -37,12 +37,21 @@ def question_numbers(
     given_numbers = set(_numbers_in(given))
     earlier_values = dict(_values_by_path(earlier_tables or {}))
     for path, value in _values_by_path(tables):
-        if path == ("cache", "price") and not CACHE_SIZES.isdisjoint(given):
+        if path[-2:] == ("cache", "price") and any(".".join((*path[:-1], size)) in given for size in CACHE_SIZES):
             continue
         if path[0] != "alternatives" and not given_numbers.isdisjoint(_numbers_in(value)):
             for number, amount in amounts_at(model_of(tables), path, value):
                 is_new = number in given_numbers and number not in _numbers_in(earlier_values.get(path))
                 if is_new and (doubt := _doubt(number, amount, ".".join(path))):
+                    raise InputError(doubt)
+
+
+def question_store_numbers(typed_tables: Mapping[str, Any], model: type[StrictTable]) -> None:
+    """Refuse the doubtful numbers in the stores of a file, which pass the keys of a cluster on as they were typed."""
+    for path, value in _values_by_path(typed_tables):
+        if path[0] == "stores" and path[-2:] != ("cache", "price"):  # saved plans have the plain price of advice
+            for number, amount in amounts_at(model, path, value):
+                if doubt := _doubt(number, amount, ".".join(path)):
                     raise InputError(doubt)
 
 
