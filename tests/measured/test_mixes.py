@@ -107,6 +107,16 @@ def test_slow_requests_that_only_a_busy_stage_has_are_in_the_p99(workers, utilis
     assert 0.25 < fit_plan(logged(log)).laws["read"].quantile(0.99) < 0.6  # the p99 of the work is 0.27 s or 0.34 s
 
 
+@pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
+def test_the_spread_of_an_idle_server_is_no_queue(logged):
+    rng = np.random.default_rng(0)
+    usual, searches = arrivals(rng, (100, 20), (100, 40), (100, 80)), 100 + arrivals(rng, (200, 10))
+    latency = np.append(rng.lognormal(np.log(0.024), 1, len(usual)), rng.lognormal(np.log(0.13), 0.5, len(searches)))
+    log = Measurement(latency, np.append(usual, searches), label=["GET /"] * len(usual) + ["GET /s"] * len(searches))
+    sample = fit_plan(logged(log)).load._latency_sample("read")
+    assert np.median(sample.low[sample.label == sample.labels.index("GET /s")]) == pytest.approx(0.13, rel=0.2)
+
+
 def test_in_an_access_log_paths_with_numbers_are_one_kind_and_refusals_another(tmp_path):
     requests = [("/item/1", 200), ("/item/b2?x=1", 200), ("/cart", 200), ("/item/1", 401)]
     line = '192.0.2.1 - - [02/Mar/2026:10:00:00 +0000] "GET {} HTTP/1.1" {} 5 0.010\n'

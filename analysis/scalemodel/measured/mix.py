@@ -38,7 +38,8 @@ def met_queue(kind: Ints, start: Floats, latency: Floats, successes: Floats, in_
 
     The kinds that the sample has show the wait: it is the time by which the last such request before a row
     exceeded its mean latency in the sample. A later one may have waited for the row itself. With timestamps that are
-    rounded to a `step`, the row may have started that much later.
+    rounded to a `step`, the starts within a step are ordered only by their latencies. So the mean of the row's step
+    counts, or that of the next one, in which the row may have started.
     """
     sampled = np.bincount(kind, successes * in_sample)
     is_known = (sampled >= MIN_REQUESTS_OF_KIND)[kind]
@@ -47,9 +48,11 @@ def met_queue(kind: Ints, start: Floats, latency: Floats, successes: Floats, in_
         return has_queued
     usual_latency = np.bincount(kind, successes * in_sample * latency) / sampled.clip(1)
     known = np.flatnonzero(is_known & (successes > 0))
-    known = known[np.argsort(start[known], kind="stable")]
-    waits = np.append(0.0, latency[known] - usual_latency[kind[known]])
-    wait = np.maximum(*(waits[np.searchsorted(start[known], start[~is_known] + delay)] for delay in (0, step)))
+    time, delays = (start // step, (1, 2)) if step else (start, (0,))
+    known_times, index = np.unique(time[known], return_inverse=True)
+    total_waits = np.bincount(index, (successes * (latency - usual_latency[kind]))[known])
+    waits = np.append(0.0, total_waits / np.bincount(index, successes[known]))
+    wait = np.max([waits[np.searchsorted(known_times, time[~is_known] + delay)] for delay in delays], axis=0)
     has_queued[~is_known] = latency[~is_known] > MAX_LOAD_VARIATION * (latency[~is_known] - wait)
     return has_queued
 
