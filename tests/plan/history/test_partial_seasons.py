@@ -83,9 +83,38 @@ def test_the_end_of_a_season_in_the_last_month_counts_once(last):
     assert trend.next_peak == pytest.approx(trend.history.peaks[-20:].max(), rel=0.06)
 
 
-def test_a_holiday_after_a_season_is_not_the_ordinary_load():
+@pytest.mark.parametrize("last_day", ["11-30", "12-31"])
+def test_a_fall_after_a_strong_start_does_not_end_a_season(last_day):
     def factor(dates):
-        return 2.0 ** between(dates, "11-01", "12-10") * 0.6 ** ~between(dates, "01-07", "12-17")
+        return 1.8 ** between(dates, "10-01", last_day) * 1.4 ** (dates.strftime("%Y-%m") == "2026-10")
+
+    trend, peaks, _ = forecast("2025-06-01", "2026-11-30", factor)
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.1)
+
+
+@pytest.mark.parametrize("last_day", ["11-30", "12-31"])
+def test_a_season_that_ended_early_returns_only_next_year(last_day):
+    def factor(dates):
+        return 1.8 ** (between(dates, "10-01", last_day) & ((dates.year != 2026) | (dates.month == 10)))
+
+    trend, peaks, _ = forecast("2025-06-01", "2026-11-30", factor)
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert np.median(paths, axis=0) == pytest.approx(peaks.to_numpy(), rel=0.12)
+
+
+def test_a_season_that_had_half_of_the_last_month_ends_once():
+    def factor(dates):
+        return 1.8 ** between(dates, "10-01", "11-15") * 0.8 ** (dates.day_of_week > 4)
+
+    trend, _, _ = forecast("2025-06-01", "2026-12-09", factor)
+    assert trend.next_peak == pytest.approx(trend.history.peaks[-20:].max(), rel=0.1)
+
+
+@pytest.mark.parametrize("before_launch", [1, 0.75])
+def test_a_holiday_after_a_season_is_not_the_ordinary_load(before_launch):
+    def factor(dates):
+        level = before_launch ** (dates < "2026-10-01")
+        return level * 2.0 ** between(dates, "11-01", "12-10") * 0.6 ** ~between(dates, "01-07", "12-17")
 
     trend, _, _ = forecast("2025-09-01", "2027-01-06", factor)
     assert trend.next_peak == pytest.approx(1000 * 1.3 ** (17 / 12), rel=0.06)
@@ -116,3 +145,11 @@ def test_a_smaller_sale_does_not_lower_the_measured_growth():
 def test_the_first_days_of_a_season_are_no_spike():
     trend, _, _ = forecast("2025-03-01", "2026-06-30", SHAPES["a season from the 27th"])
     assert trend.spikes == []
+
+
+def test_a_sale_across_the_last_two_months_ends_with_them():
+    def factor(dates):
+        return 2.0 ** (between(dates, "08-22", "09-10") | (dates.month == 1))
+
+    trend, peaks, _ = forecast("2025-08-01", "2026-09-30", factor)
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.1)
