@@ -217,6 +217,14 @@ def test_one_run_confirms_both_a_pass_and_its_headroom():
     assert trial._simulated.cache_info().misses == 1
 
 
+@pytest.mark.filterwarnings("error::RuntimeWarning")
+def test_a_headroom_beyond_the_loads_that_the_model_follows_is_not_simulated():
+    """The headroom ends where the nodes are full, and a simulation of that load has no steady state."""
+    trial._simulated.cache_clear()
+    assert modest().replace(**{"requests.page.rate": 1}).evaluate().headroom == pytest.approx(9600 - 1)
+    assert trial._simulated.cache_info().misses == 1
+
+
 def test_the_headroom_of_the_recommended_option_ends_before_a_collapse(monkeypatch):
     collapse_above(monkeypatch, lambda nodes: 0.7)
     option = retrying(200).evaluate().recommended

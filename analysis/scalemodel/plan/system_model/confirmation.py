@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import NamedTuple, TypeVar
 
 from ..._planner.checks import Check, Target, holds, without_cost
-from ..._planner.headroom import headroom
+from ..._planner.headroom import MAX_FACTOR, headroom
 from ..._planner.situations import LEVELS, Situation
 from ...services.components import Collapse, Corrections, System
 from ...services.network import original_name
@@ -71,10 +71,11 @@ def confirm_headroom(model: MeasuredSystem) -> Confirmation:
     """Confirm a pass, and then correct the model until the load that its headroom names passes too.
 
     The further corrections apply only above today's figures, so they leave the verdict as it is.
+    The model follows neither a latency nor a collapse beyond `MAX_FACTOR`, so such a load is not simulated.
     """
     confirmation = confirm(model)
     model = with_corrections(model, confirmation.corrections)
-    while _needs_simulation(model) and 1 < (factor := headroom(model).factor) < math.inf:
+    while _needs_simulation(model) and 1 < (factor := headroom(model).factor) < MAX_FACTOR:
         corrected_model = with_corrections(model, _confirm_at(model, factor).corrections)
         if headroom(corrected_model).factor >= factor:
             break
@@ -137,7 +138,7 @@ def _passes_with_more_load(
 ) -> bool:
     """Return whether a higher load shows that a situation passes. The run for the headroom then serves both."""
     harder = replace(situation, load=factor * situation.load)
-    if math.isinf(factor) or not _is_milder(situation, harder, model.system):
+    if factor >= MAX_FACTOR or not _is_milder(situation, harder, model.system):
         return False
     return not any(_simulated(model.state(harder), targets, compared_with=model.state(situation)))
 
