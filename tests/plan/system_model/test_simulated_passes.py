@@ -217,6 +217,33 @@ def test_one_run_confirms_both_a_pass_and_its_headroom():
     assert trial._simulated.cache_info().misses == 1
 
 
+def refute_only_todays_load(monkeypatch, *, is_conclusive_above):
+    def trial_of(state, subjects):
+        seconds = 60.0 if state.load == 1 else 0.001
+        names = subjects if state.load == 1 or is_conclusive_above else ()
+        return trial.Trial({name: {"p99": trial.Percentile(seconds, seconds)} for name in names})
+
+    monkeypatch.setattr(confirmation, "trial_of", trial_of)
+
+
+@pytest.mark.parametrize("is_conclusive", [True, False])
+def test_only_a_conclusive_run_at_a_higher_load_confirms_a_pass(monkeypatch, is_conclusive):
+    refute_only_todays_load(monkeypatch, is_conclusive_above=is_conclusive)
+    assert modest().evaluate().holds == is_conclusive
+
+
+@pytest.mark.parametrize(("scaling", "holds"), [({}, True), ({"scale": {"max_replicas": 4}}, False)])
+def test_a_run_with_more_autoscaled_nodes_does_not_confirm_a_pass(monkeypatch, scaling, holds):
+    refute_only_todays_load(monkeypatch, is_conclusive_above=True)
+    part = {"nodes": 1, "workers": 8, "latency": "5 ms"}
+    plan = Plan.of(
+        requests={"page": {"rate": 100, "service": "web", "calls": ["jobs"]}},
+        services={"web": part | {"nodes": 6}, "worker": part | {"p99": "1 s"} | scaling},
+        queues={"jobs": part | {"latency": "1 ms", "consumer": "worker"}},
+    )
+    assert plan.evaluate().holds == holds
+
+
 @pytest.mark.filterwarnings("error::RuntimeWarning")
 def test_a_headroom_beyond_the_loads_that_the_model_follows_is_not_simulated():
     """The headroom ends where the nodes are full, and a simulation of that load has no steady state."""
