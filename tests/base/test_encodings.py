@@ -163,8 +163,9 @@ def test_the_hole_of_a_crash_or_of_logrotate_changes_no_key(saved, hole, lines_b
     assert (len(trace), trace.objects) == (3000, 7)
 
 
-def test_a_hole_inside_a_line_does_not_join_two_numbers():
-    damaged = b"10\n2" + bytes(40) + b"30\n"
+@pytest.mark.parametrize("lines_before", [1, CHUNK_BYTES // 2 - 1], ids=["within a chunk", "at the start of a chunk"])
+def test_a_hole_inside_a_line_does_not_join_two_numbers(lines_before):
+    damaged = b"1\n" * lines_before + b"20" + bytes(40) + b"30\n"
     assert Text(io.BytesIO(damaged)).read() == damaged
 
 

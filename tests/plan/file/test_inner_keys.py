@@ -116,3 +116,8 @@ def test_the_small_price_that_advice_gives_the_cache_of_a_store_is_yearly(tmp_pa
     assert read(tmp_path, store + "cache = { objects = 4_000, price = 5.2 }") == advised  # as 0.14 saved it
     with pytest.raises(InputError, match=re.escape('"5.2 / h"')):
         plan.replace(**{"stores.db.cache.price": 5.2})
+
+
+def test_a_small_number_that_a_search_gave_a_store_is_saved_with_its_unit(tmp_path):
+    plan = read(tmp_path, STORE)._varied({"stores.db.object_bytes": 4})
+    assert 'object_bytes = "4 B"' in plan.to_toml(tmp_path / "saved.toml").read_text(encoding="utf-8")
