@@ -50,6 +50,8 @@ def test_no_number_of_nodes_shortens_a_round_trip():
     nodes = regions({"us-east": 2, "us-west": 3, "eu-west": 2}, 20_000, *trips, zones=3)
     targets = {"tolerate": "region", "write_p99": "100 ms"}
     plan = cluster("cockroachdb", 5_000, 0.8, nodes, placement={"replicas": 6}, targets=targets)
+    assert failure(plan.evaluate())[1:3] == ("write_p99", "today")  # for the clients in eu-west, 75 + 60 ms away
+    plan = plan.replace(**{"workload.regions": {"us-east": 1, "us-west": 0, "eu-west": 0}})
     answer = plan.evaluate()
     assert failure(answer)[1:3] == ("write_p99", "a region lost")
     assert failure(answer)[3] > 0.135

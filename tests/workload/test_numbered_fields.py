@@ -10,6 +10,7 @@ from http_logs import START, access_line, saved
 from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.workload import Trace
+from scalemodel.workload.records import Records
 
 IIS_FIELDS = "#Fields: date time s-ip cs-method cs-uri-stem cs(User-Agent) sc-status"
 AGENTS = ["crawler/1.0", *["Mozilla/5.0+(a;+b;+c;+d;+e;+f)"] * 5]
@@ -129,3 +130,7 @@ def test_a_pipe_is_read_again_without_its_unreadable_role():
 def test_an_unused_column_has_no_say_in_the_decimal_sign(tmp_path):
     path = saved(tmp_path, ["key;seconds;size", "a;0.0007;900.0", "b;7,00E-05;901.0"], "log.csv")
     assert Trace.read(path).sizes.tolist() == [900, 901]
+
+
+def test_the_example_of_a_record_skips_a_greeting():
+    assert Records.numbered([["OK"], ["get", "cart:9"], ["set", "cart:4"]]).example() == "1='get', 2='cart:9'"

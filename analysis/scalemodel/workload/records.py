@@ -56,13 +56,7 @@ class Records:
         return [row[index] for row in rows if index < len(row) and not is_empty(row[index])]
 
     def example(self, limit: int = MAX_SHOWN_FIELDS) -> str:
-        """Return a typical record with the names of its fields. The first line can be a header or a greeting.
-
-        Examples
-        --------
-        >>> print(Records.numbered([["OK"], ["get", "cart:9"], ["set", "cart:4"]]).example())
-        1='get', 2='cart:9'
-        """
+        """Return a typical record with the names of its fields. The first line can be a header or a greeting."""
         rows = self.rows[1:SAMPLED_RECORDS] or self.rows
         widths = [sum(map(bool, row)) for row in rows]
         if not rows:

@@ -226,10 +226,8 @@ def test_a_store_within_a_system_keeps_its_fill_level():
 def test_kafka_as_a_queue_has_the_resources_that_it_has_as_a_cluster():
     keys = {"system": "kafka", "nodes": 3, "partitions": 96, "groups": 3, "message": "10 kB", "machine": "i3en.xlarge"}
     answer = system(60_000, ["events"], queues={"events": keys | {"retention": "1 h", "consumer": "reader"}})
-    as_queue, alone = (
-        used(answer, "events"),
-        used(plan("kafka", 240_000, 0.75, None, "10 kB", 3, "i3en.xlarge").evaluate()),
-    )
+    cluster = plan("kafka", 240_000, 0.75, None, "10 kB", 3, "i3en.xlarge").replace(retention="1 h", partitions=96)
+    as_queue, alone = used(answer, "events"), used(cluster.evaluate())
     assert {name: as_queue[name] for name in alone} == pytest.approx(alone, rel=0.01)
     assert as_queue["disk space"] == pytest.approx((600e6 * 3600 + 96 * 2**30) / 2.5e12, rel=0.01)
     assert "events disk" in missed_targets(answer)
