@@ -100,7 +100,7 @@ def test_one_more_read_replica_is_listed(system, machine):
 def test_default_shards_stay_within_50_gb():
     plan = case("opensearch-large-shards")
     assert plan.design.placing.default_shards == pytest.approx(6 * 400 / 2 / 50)
-    # With 30 shards on these zones, a lost node makes another 1.9 times as busy (golden/opensearch_allocator.csv).
+    # The nearest layout in golden/opensearch_allocator.csv has 30 shards. A lost node makes another 1.9 times as busy.
     evaluation = plan.evaluate()
     assert evaluation.months == pytest.approx(12 * math.log(0.7 / (0.3 * 1.9), 1.4), abs=1)
     assert evaluation.recommended.change == {"cluster.nodes": 7}

@@ -365,9 +365,11 @@ def test_exhausted_threads_do_not_lower_the_reported_capacity(rate, nodes):
     plan = outage.replace(**{"services.push.nodes": nodes, "requests.GET /destinations.rate": rate})
     if nodes == 4:
         # With a node down, the caller's 200 threads cannot keep three separate queues of 50 threads busy.
-        # Gordon and Newell's product form gives 241.9 requests/s for that closed network.
-        with_round_robin = plan.headroom().to_frame().set_index("down")
-        assert with_round_robin["requests_per_s"]["node"] == pytest.approx(241.9, rel=0.01)
+        # With random routing, Gordon and Newell's product form gives 242.0 requests/s for that closed network.
+        # With round robin, a simulation of its Markov chain gives 244.8.
+        for routing, throughput in {"random": 242.0, "round robin": 244.8}.items():
+            separate = plan.replace(**{"services.push.routing": routing}).headroom().to_frame().set_index("down")
+            assert 0.98 * throughput < separate["requests_per_s"]["node"] <= throughput
         plan = plan.replace(**{"services.push.routing": "least"})
     found = plan.headroom().to_frame().set_index("down")
     assert found["full_first"].tolist() == ["push (threads)"] * 3
