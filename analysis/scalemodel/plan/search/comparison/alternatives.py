@@ -69,6 +69,7 @@ class ComparedOption:
     lasts_horizon: bool = True
     _fits_load: bool = field(default=False, repr=False)
     _name_parts: tuple[tuple[str, str], ...] = field(default=(), repr=False)
+    _sized_keys: tuple[str, ...] = field(default=(), repr=False)
 
     evaluation = forwarded("_record", EvaluatedOption.evaluation)
     holds = forwarded("_record", EvaluatedOption.holds)
@@ -90,6 +91,7 @@ class ComparedOption:
             lasts_horizon=self.lasts_horizon,
             fits_load=self._fits_load,
             name_parts=self._name_parts,
+            sized_keys=self._sized_keys,
         )
 
     def sized(self, choice: MoveChoice = RESIZES) -> "ComparedOption":
@@ -128,8 +130,8 @@ class ComparedOption:
         return replace(option, note="No number of nodes is enough.", has_no_size=True)
 
     def _with_sizes(self, sizes: Mapping[str, Any]) -> "ComparedOption":
-        changes = {**self.changes, **self.plan._by_full_keys(sizes)}
-        return replace(self, plan=self.plan._varied(sizes), changes=changes)
+        change = self.plan._by_full_keys(sizes)
+        return replace(self, plan=self.plan._varied(sizes), changes={**self.changes, **change}, _sized_keys=(*change,))
 
 
 def with_alternatives(plan: BaseDescription, *, is_sized: bool = False) -> list[ComparedOption]:

@@ -35,6 +35,7 @@ from ...evaluation.figures import headroom_text
 from ...forecasting.calendar import duration
 from ...forecasting.wording import runs_out
 from ...wording.text import counted, joined, listed, per_year, sentence
+from ..designs.search_result import keys_text
 from .comparison_rows import downtime_text, has_regions, option_availability_text, percentile_text
 from .evaluated_option import EvaluatedOption
 from .guarantees import credible_unavailability
@@ -399,6 +400,13 @@ def _downtimes(option: EvaluatedOption) -> dict[str, object]:
         return dict(model.system.down)
     failures = model.design.risks.failures
     return {} if failures is None else {"node": failures.node, **failures.levels}
+
+
+def resize_text(option: EvaluatedOption, *, is_machine_named: bool) -> str:
+    """Name what the sizing changed besides the number of nodes, which the table shows."""
+    shown_names = ("nodes", "regions", "machine") if is_machine_named else ("nodes", "regions")
+    change = {key: option.changes[key] for key in option.sized_keys if key.rpartition(".")[2] not in shown_names}
+    return f"Resize: {keys_text(change)}." if change else ""
 
 
 def sizing_text(moves: Sequence[str]) -> str:
