@@ -281,6 +281,13 @@ def test_without_a_trace_a_recommended_cache_is_called_an_estimate(command):
     assert FORMULA_HITS in " ".join(run(*command, ROOT / "tests/data/starter/orders.toml").split())
 
 
+@pytest.mark.slow
+@pytest.mark.weekly
+def test_the_note_on_a_cache_does_not_displace_an_unconfirmed_pass():
+    choice, *_ = run("optimize", ROOT / "tests/data/starter/orders.toml").split("Change:")
+    assert "Its pass is not confirmed (state targets.confidence)." in " ".join(choice.split())
+
+
 def test_no_estimate_is_mentioned_with_a_trace_or_without_a_cache(path):
     assert FORMULA_HITS not in " ".join(plan_of(path, {"objects": 50}).evaluate()._note_texts)
     idle = Plan.of(workload={"rate": 10, "objects": 1000, "alpha": 0.5}, cluster={"nodes": 3, "capacity": 1000})

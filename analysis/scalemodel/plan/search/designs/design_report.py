@@ -8,6 +8,7 @@ from ...._base.lazy import Axes, pd
 from ...._base.terminal import bullet, wrap
 from ....display import html_table, html_text, small
 from ...evaluation.display.option_table import options_html, options_text
+from ...evaluation.estimates.estimate_wording import state_clause
 from ...evaluation.options import Options
 from ...evaluation.verdict import Verdict
 from ...wording.note import texts_of, updated
@@ -95,7 +96,7 @@ def superlative(summary: SearchSummary) -> str:
 def report_text(report: DesignReport, summary: SearchSummary) -> str:
     """Lay out the decision, the change, the warnings, the options, the table and the notes for a terminal."""
     options = _shown_options(report, summary)
-    decision = joined(f"{report.title}.", _cost_basis(summary, options))
+    decision = joined(f"{report.title}.", _unconfirmed_text(report), _cost_basis(summary, options))
     paragraphs = [decision, *report.advice, *_warnings(report, summary)]
     blocks = ["\n".join(wrap(paragraph, others="  ") for paragraph in paragraphs)]
     if options:
@@ -170,6 +171,14 @@ def _warnings(report: DesignReport, summary: SearchSummary) -> list[str]:
     elif summary.caveats is not None:
         notes = list(summary.caveats.on_input)
     return texts_of(updated(notes, summary.doubts))
+
+
+def _unconfirmed_text(report: DesignReport) -> str:
+    """Say that a guess can reverse the pass of the best design. The details on it may not fit the screen."""
+    if report.evaluation is None or not report.details:
+        return ""
+    unconfirmed = report.evaluation._decision.unconfirmed
+    return f"Its pass is not confirmed ({state_clause(unconfirmed)})." if unconfirmed else ""
 
 
 def _cost_basis(summary: SearchSummary, shown_options: Options) -> str:

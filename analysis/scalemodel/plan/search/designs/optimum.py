@@ -130,7 +130,7 @@ def optimize(
         evaluation = search.evaluation_of(proposal)
     else:
         evaluation = search.evaluation(proposal.sized_for.design, BEST_TITLE)
-    summary = search.summary(proposal, advice, objective=objective)
+    summary = search.summary(proposal, advice, [evaluation.model.design], objective=objective)
     if search.plan is not None:
         plan_notes = () if proposal is None else search.plan._varied(proposal.change).notes
         risks = NoteTexts.of(of_kind(notes_behind(plan_notes), "risk"))
