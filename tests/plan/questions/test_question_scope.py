@@ -49,7 +49,9 @@ def test_a_miss_on_the_subject_keeps_its_fix():
 @pytest.mark.weekly
 def test_a_passing_availability_shows_the_downtime_that_misses_it():
     """Two of three replicas that are each down 1% of the time are down together 0.03% of the time."""
-    caveat = example("baskets").replicas_and_zones().reasons[0]
+    stated = example("baskets")
+    assert "twice the downtime" not in " ".join(stated.replicas_and_zones().reasons)
+    caveat = stated.replace(**{"risks.down": None}).replicas_and_zones().reasons[0]
     assert says(
         caveat,
         snapshot("With twice the downtime, the lowest availability of a key is {} and the plan needs {} replicas"),
