@@ -21,6 +21,7 @@ SEEDS = {
     "fewer nodes and a low reading": 2,
     "renamed store": 25,
     "new reading beside a deleted key": 200224,
+    "too high a cost beside a deleted key": 605376,
 }
 
 

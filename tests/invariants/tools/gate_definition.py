@@ -147,13 +147,13 @@ def right_statuses(pair):
         return {1}
     if not all(version.holds for version in pair.versions) or needs_new_evidence(pair):
         return {1}
-    true, written = pair.versions[:2]
-    if 1 + written.headroom > 1.05 * (1 + true.headroom) and not all(map(is_evidence, edited_keys(edit))):
-        return {0, 1} if edit.deleted_key else {1}
     if edit.max_cost_increase is not None:
         limit = pair.base.evaluate().cost * (1 + edit.max_cost_increase)
         if any(version.cost > limit for version in pair.versions):
             return {1}
+    true, written = pair.versions[:2]
+    if 1 + written.headroom > 1.05 * (1 + true.headroom) and not all(map(is_evidence, edited_keys(edit))):
+        return {0, 1} if edit.deleted_key else {1}
     unnamed = [key for key, name in edit.context().items() if name not in edit.keys]
     unnamed += [edit.deleted_key] if edit.deleted_key else []
     unnamed += [key for key in edit.changes if key.startswith("caches.")]  # the store gets another share of reads
