@@ -76,3 +76,17 @@ def test_a_winner_is_named_if_the_design_differs_too():
 
 def test_options_without_growth_have_no_row_for_it():
     assert "runs out" not in str(SHOP.replace(growth=0).compare(nodes=[9, 12]))
+
+
+@pytest.mark.parametrize("choices", [{"rate": [500, 1_000]}, {"replicas": [2, 3]}], ids=["cases", "designs"])
+def test_each_sized_option_names_the_disk_that_it_needs(choices):
+    plan = Plan.of(
+        system="postgresql",
+        workload={"rate": 500, "data": "900 GB"},
+        cluster={"nodes": 3, "machine": "m6i.large", "disk": "500 GB"},
+    )
+    comparison = plan.compare(sized=True, **choices)
+    assert all(option.holds for option in comparison.options)
+    assert 'cluster.disk = "1.1 TB"' in " ".join(str(comparison).split())
+    assert "1.1 TB" in comparison._repr_html_().partition("<details>")[0]
+    assert "Resize" not in str(SHOP.compare(sized=True, **choices))  # the table has the nodes
