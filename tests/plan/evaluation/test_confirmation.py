@@ -137,6 +137,26 @@ def test_daily_means_do_not_confirm_what_their_hourly_samples_fail():
     assert daily.replace(nodes=12).evaluate()
 
 
+@pytest.mark.parametrize(
+    "tables",
+    [
+        {"cluster": {"nodes": 6, "capacity": 15_000}},
+        {
+            "requests": {"page": {"rate": 1, "service": "web"}},
+            "services": {"web": {"nodes": 6, "workers": 32, "latency": "5 ms"}},
+        },
+    ],
+    ids=["cluster", "system"],
+)
+def test_a_search_says_that_daily_means_hide_the_peak(tables):
+    traffic = pd.Series(20_000.0, pd.date_range("2025-01-01", periods=200), name="rps")
+    daily = Plan.of(workload={"history": traffic}, **tables)
+    best = daily.optimize()
+    assert "workload.history.burst" in str(best)
+    assert "workload.history.burst" in best._repr_html_()
+    assert "workload.history.burst" not in str(daily.replace(**{"workload.history.burst": 1.5}).optimize())
+
+
 def test_a_guess_that_makes_an_order_overdue_is_not_confirmed():
     plan = Plan.of(
         system="postgresql",

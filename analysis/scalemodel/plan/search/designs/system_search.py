@@ -13,6 +13,8 @@ from ...._planner.fix import Fix
 from ...._planner.interface import Change, keys_of_remedies
 from ....errors import InputError
 from ....services.components import Part, System
+from ...evaluation.estimates.estimate_wording import guess_note
+from ...evaluation.estimates.input_variations import burst_variations
 from ...evaluation.evaluate import caveats_of
 from ...evaluation.system_decision import MAX_SEARCHES
 from ...evaluation.system_evaluation import SystemEvaluation
@@ -254,7 +256,7 @@ class SystemSearch:
         return SearchSummary(
             proposal=proposal,
             horizon=horizon,
-            notes=notes,
+            notes=(*notes, *(guess_note(guess).text for guess in burst_variations(self.plan._timeline))),
             find_options=advice.options,
             load=load,
             rivals=tuple(self.proposals),
