@@ -22,6 +22,7 @@ SEEDS = {
     "renamed store": 25,
     "new reading beside a deleted key": 200224,
     "too high a cost beside a deleted key": 605376,
+    "new history beside a deleted reading": 511981,
 }
 
 

@@ -115,22 +115,27 @@ def edited_keys(edit):
     return [key for key in edit.base | edit.keys if edit.base.get(key) != edit.keys.get(key)]
 
 
-def is_evidence(key):
-    return "observed." in key or key.endswith(("capacity", "read_fraction"))
+def is_measured(key, edit):
+    """Return whether a key is part of a reading, or of a history, which is written from the rate and the peak."""
+    return "observed." in key or ("workload.history" in edit.base and key in ("workload.rate", "workload.peak"))
+
+
+def is_evidence(key, edit):
+    return is_measured(key, edit) or key.endswith(("capacity", "read_fraction"))
 
 
 def enters_only_evidence(edit):
     keys = edited_keys(edit)
-    return bool(keys) and all("observed." in key and key in edit.keys for key in keys) and not edit.renames_store
+    return bool(keys) and all(is_measured(key, edit) and key in edit.keys for key in keys) and not edit.renames_store
 
 
 def needs_new_evidence(pair):
     """Return whether a change of the design or the targets fails with the evidence of the base."""
     edit = pair.edit
     is_load = ("workload.", "requests.", "events.")
-    if edit.renames_store or all(is_evidence(key) or key.startswith(is_load) for key in edited_keys(edit)):
+    if edit.renames_store or all(is_evidence(key, edit) or key.startswith(is_load) for key in edited_keys(edit)):
         return False
-    evidence = [key for key in edit.changes if is_evidence(key) and key in edit.base]
+    evidence = [key for key in edit.changes if is_evidence(key, edit) and key in edit.base]
     if not (edit.has_new_reading or evidence):
         return False
     changes = {key: value for key, value in edit.changes.items() if key not in evidence}
@@ -152,7 +157,8 @@ def right_statuses(pair):
         if any(version.cost > limit for version in pair.versions):
             return {1}
     true, written = pair.versions[:2]
-    if 1 + written.headroom > 1.05 * (1 + true.headroom) and not all(map(is_evidence, edited_keys(edit))):
+    edits_only_evidence = all(is_evidence(key, edit) for key in edited_keys(edit))
+    if 1 + written.headroom > 1.05 * (1 + true.headroom) and not edits_only_evidence:
         return {0, 1} if edit.deleted_key else {1}
     unnamed = [key for key, name in edit.context().items() if name not in edit.keys]
     unnamed += [edit.deleted_key] if edit.deleted_key else []
