@@ -23,6 +23,7 @@ SEEDS = {
     "new reading beside a deleted key": 200224,
     "too high a cost beside a deleted key": 605376,
     "new history beside a deleted reading": 511981,
+    "deleted limit that has a default": 1441,
 }
 
 

@@ -111,6 +111,12 @@ def uses(evaluation):
     return highest
 
 
+def checked_limits(evaluation):
+    """Return the checked resources and targets. The table of resources omits a default limit that is not reached."""
+    targets = [check.target for check in evaluation.checks if check.binding and check.value is not None]
+    return uses(evaluation).keys() | {(target.subject or "cluster", target.metric.name) for target in targets}
+
+
 def edited_keys(edit):
     return [key for key in edit.base | edit.keys if edit.base.get(key) != edit.keys.get(key)]
 
@@ -148,7 +154,7 @@ def right_statuses(pair):
     """
     edit = pair.edit
     true_uses, written_uses = map(uses, pair.versions[:2])
-    if edit.weakens or true_uses.keys() - written_uses.keys():  # a deletion has ended a check
+    if edit.weakens or true_uses.keys() - checked_limits(pair.versions[1]):  # a deletion has ended a check
         return {1}
     if not all(version.holds for version in pair.versions) or needs_new_evidence(pair):
         return {1}
