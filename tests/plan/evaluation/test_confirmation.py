@@ -157,6 +157,38 @@ def test_a_search_says_that_daily_means_hide_the_peak(tables):
     assert "workload.history.burst" not in str(daily.replace(**{"workload.history.burst": 1.5}).optimize())
 
 
+@pytest.mark.parametrize("search", ["optimize", "explore", "pareto"])
+@pytest.mark.parametrize(
+    "tables",
+    [
+        {"cluster": {"nodes": 12, "capacity": 7_000, "price": 1000}, "placement": {"replicas": 1, "scheme": "jump"}},
+        {
+            "requests": {"page": {"rate": 1, "service": "web"}},
+            "services": {"web": {"nodes": 12, "workers": 32, "latency": "5 ms", "price": 1000}},
+        },
+    ],
+    ids=["cluster", "system"],
+)
+@pytest.mark.parametrize(
+    ("step", "keys", "confirmed"),
+    [("D", {}, False), ("D", {"workload.history.burst": 1}, True), ("h", {}, True)],
+    ids=["daily", "stated", "hourly"],
+)
+def test_a_search_confirms_its_design_only_if_the_changed_plan_is_confirmed(search, tables, step, keys, confirmed):
+    traffic = pd.Series(20_000.0, pd.date_range("2025-01-01", "2025-07-01", freq=step), name="rps")
+    plan = Plan.of(workload={"history": traffic}, targets={"utilisation": 0.7}, **tables).replace(**keys)
+    result = plan.pareto(["cost", "utilisation"]) if search == "pareto" else getattr(plan, search)()
+    changed = plan.replace(**result.change).evaluate()
+    assert result.found
+    assert changed.holds
+    assert bool(result.best) == bool(changed) == confirmed
+    if search == "optimize":
+        fields = result.to_dict()
+        assert fields["confirmed"] == confirmed
+        assert fields["keys_to_state"] == ({} if confirmed else {"workload.history.burst": 1})
+        assert ("Its pass is not confirmed" in " ".join(str(result).split())) != confirmed
+
+
 def test_a_guess_that_makes_an_order_overdue_is_not_confirmed():
     plan = Plan.of(
         system="postgresql",

@@ -1,5 +1,6 @@
 """The evaluation of one cluster: the verdict, and every number of the cluster."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
@@ -41,6 +42,7 @@ from .display.resource_use import ResourceUse, cluster_uses
 from .display.wording import change_text
 from .estimates.confidence import placement_note
 from .estimates.estimate_wording import estimate_sentence
+from .estimates.estimates import Estimate
 from .json_fields import finite
 from .options import has_changes
 from .verdict import Verdict
@@ -93,6 +95,7 @@ class Evaluation(Verdict[ClusterModel]):
     _machines: tuple[str, ...] | None = field(default=None, repr=False)
     _unvaried: Decision[ClusterModel] | None = field(default=None, repr=False, kw_only=True)
     _origin: Caveats[Any] | None = field(default=None, repr=False, kw_only=True)
+    _plan_estimates: Callable[[], list[Estimate]] | None = field(default=None, repr=False, kw_only=True)
 
     @cached_property
     def _planned(self) -> ClusterModel:
@@ -114,6 +117,7 @@ class Evaluation(Verdict[ClusterModel]):
             stated=self._stated,
             links=self._links,
             unvaried=self._unvaried,
+            plan_estimates=self._plan_estimates,
             calibrated=calibrated_cluster(self.model),
             growth=self._growth,
             machines=self._machines,

@@ -1,6 +1,7 @@
 """The evaluation of a whole system: the verdict, and the figures of every request and component."""
 
 import math
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -37,6 +38,7 @@ from .decision import Decision
 from .display.call_graph import draw
 from .display.resource_use import ResourceUse, Use
 from .display.table import TableEntry, text_of
+from .estimates.estimates import Estimate
 from .json_fields import finite
 from .system_caveats import SystemCaveats
 from .system_decision import SystemDecision, corrected_rebuild
@@ -81,6 +83,7 @@ class SystemEvaluation(Verdict[SystemModel]):
     _links: tuple[CodeLink, ...] = field(default=(), repr=False)
     _unvaried: Decision[SystemModel] | None = field(default=None, repr=False, kw_only=True)
     _origin: Caveats[Any] | None = field(default=None, repr=False, kw_only=True)
+    _plan_estimates: Callable[[], list[Estimate]] | None = field(default=None, repr=False, kw_only=True)
     _is_simulated: bool = field(default=True, repr=False, kw_only=True)
 
     _situations_across = True
@@ -119,6 +122,7 @@ class SystemEvaluation(Verdict[SystemModel]):
             stated=self._stated,
             links=self._links,
             unvaried=self._unvaried,
+            plan_estimates=self._plan_estimates,
             calibrated=self._observed,
         )
 

@@ -32,7 +32,7 @@ from .cluster_search import BEST_TITLE, ClusterSearch, safe_options
 from .design_report import DesignReport, change_advice, superlative
 from .designs import Designs
 from .exploration import describe_designs
-from .search_result import SearchSummary, keys_text
+from .search_result import SearchSummary, keys_text, plan_estimates
 from .stored_search import with_origin
 
 if TYPE_CHECKING:
@@ -134,7 +134,13 @@ def optimize(
     if search.plan is not None:
         plan_notes = () if proposal is None else search.plan._varied(proposal.change).notes
         risks = NoteTexts.of(of_kind(notes_behind(plan_notes), "risk"))
-        evaluation = replace(evaluation, notes=risks, _stated=search.plan.value, _origin=summary.caveats)
+        evaluation = replace(
+            evaluation,
+            notes=risks,
+            _stated=search.plan.value,
+            _origin=summary.caveats,
+            _plan_estimates=plan_estimates(search.plan, proposal),
+        )
     return Designs(
         cost=summary.cost,
         best=evaluation,

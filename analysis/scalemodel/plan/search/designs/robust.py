@@ -26,7 +26,7 @@ from .design_report import DesignReport, change_advice
 from .designs import Designs, Hedge
 from .optimum import design_text
 from .scenario_sizes import COST_DECIMALS, ScenarioSizes
-from .search_result import MAX_PROPOSALS, SearchSummary
+from .search_result import MAX_PROPOSALS, SearchSummary, plan_estimates
 
 if TYPE_CHECKING:
     from ...file.descriptions.cluster_description import ClusterDescription
@@ -151,7 +151,11 @@ def _search(
     # With the arguments of `optimize`, the figures are like those of that search: for the medians at the horizon.
     current = evaluate(plan)
     workload = search.workload if only_best else current.model.workload
-    evaluation = replace(evaluate(design, workload, search.targets, title=BEST_TITLE), _origin=summary.caveats)
+    evaluation = replace(
+        evaluate(design, workload, search.targets, title=BEST_TITLE),
+        _origin=summary.caveats,
+        _plan_estimates=plan_estimates(plan, proposal),
+    )
     has_scenario_cost = summary.winner is not None and scenario_cost is not None and not only_best
     outcome = _Outcome(evaluation, hedge, len(scenarios), scenario_cost, budget, is_over_budget)
     return Designs(

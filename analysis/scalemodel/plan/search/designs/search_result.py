@@ -5,7 +5,7 @@ A search recommends only a proposal: a `Fix` that `propose_for_horizon` returns.
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any
 
 from ...._io.toml import toml
@@ -15,7 +15,8 @@ from ...._planner.sizing import resize
 from ....errors import InputError
 from ...evaluation.caveats import Caveats
 from ...evaluation.display.wording import with_unit
-from ...evaluation.evaluate import evaluate
+from ...evaluation.estimates.estimates import Estimate
+from ...evaluation.evaluate import decide, evaluate
 from ...evaluation.observations import fix_with_context
 from ...evaluation.options import Option, Options
 from ...file.inputs.editing import BaseDescription
@@ -70,6 +71,20 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Fix[Any] | Non
             return None
         change = {**change, **verdict._decision.fix.change}  # the confidence or the lead time needs more nodes
     return None
+
+
+def plan_estimates(plan: BaseDescription | None, proposal: Fix[Any] | None) -> Callable[[], list[Estimate]] | None:
+    """Return a function that finds the guesses which reverse the pass of the changed plan, if it has a load history.
+
+    The evaluation of a search's design has only the load of the horizon, and not the history behind it.
+    """
+    if plan is None or proposal is None or plan._timeline.load is None:
+        return None
+    return partial(_unconfirmed, plan, proposal.change)
+
+
+def _unconfirmed(plan: BaseDescription, change: Change) -> list[Estimate]:
+    return decide(plan._varied(change)).unconfirmed
 
 
 def keys_text(change: Mapping[str, Any]) -> str:

@@ -28,7 +28,7 @@ from ...system_model.model import SystemModel
 from ...system_model.sizes import file_key
 from .ranking import DesignRank, design_rank
 from .search_options import PlanAdvice
-from .search_result import SHORT_LIVED_TEXT, SearchSummary, load_of, propose_for_horizon
+from .search_result import SHORT_LIVED_TEXT, SearchSummary, load_of, plan_estimates, propose_for_horizon
 
 Differences = Mapping[Hashable, str | None]
 """How a variant differs from the plan. Each difference has the component that it touches, or None for all."""
@@ -153,7 +153,12 @@ class SystemSearch:
     def evaluation_of(self, proposal: Fix[Any], summary: SearchSummary) -> SystemEvaluation:
         """Return the evaluation of the best design, under the demand that it is sized for."""
         system = replace(proposal.sized_for.system, title=self.system.title)
-        return SystemEvaluation(system, _origin=summary.caveats, _stated=self.plan._stated_value)
+        return SystemEvaluation(
+            system,
+            _origin=summary.caveats,
+            _stated=self.plan._stated_value,
+            _plan_estimates=plan_estimates(self.plan, proposal),
+        )
 
     @cached_property
     def combinations(self) -> list[Combination]:
