@@ -189,6 +189,14 @@ def test_a_search_confirms_its_design_only_if_the_changed_plan_is_confirmed(sear
         assert ("Its pass is not confirmed" in " ".join(str(result).split())) != confirmed
 
 
+def test_the_best_design_of_an_exploration_keeps_the_guesses_of_its_plan():
+    plan = read_plan(ROOT / "tests/data/corpus/mongodb_sharded.toml")
+    result = plan.explore()
+    assert result.best.holds
+    assert not plan.replace(**result.change).evaluate()
+    assert not result.best
+
+
 def test_a_guess_that_makes_an_order_overdue_is_not_confirmed():
     plan = Plan.of(
         system="postgresql",

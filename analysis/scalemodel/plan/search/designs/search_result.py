@@ -73,12 +73,15 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Fix[Any] | Non
     return None
 
 
-def plan_estimates(plan: BaseDescription | None, proposal: Fix[Any] | None) -> Callable[[], list[Estimate]] | None:
-    """Return a function that finds the guesses which reverse the pass of the changed plan, if it has a load history.
+def plan_estimates(
+    plan: BaseDescription | None, proposal: Fix[Any] | None, *, needs_history: bool = True
+) -> Callable[[], list[Estimate]] | None:
+    """Return a function that finds the guesses which reverse the pass of the changed plan.
 
-    The evaluation of a search's design has only the load of the horizon, and not the history behind it.
+    The evaluation of a search's design has only the load of the horizon, and not the history behind it. With
+    `needs_history`, a plan without one is not evaluated again, which would slow the report of `optimize`.
     """
-    if plan is None or proposal is None or plan._timeline.load is None:
+    if plan is None or proposal is None or (needs_history and plan._timeline.load is None):
         return None
     return partial(_unconfirmed, plan, proposal.change)
 
