@@ -110,7 +110,7 @@ def test_a_longer_timeout_is_the_fix_that_keeps_the_writes(timeout, tables):
         targets={"tolerate": "region", "availability": "99.9%"},
         **tables,
     )
-    assert list(plan.replace(max_connections=500).evaluate()._decision.fix.change) == ["clients.timeout"]
+    assert list(plan.replace(max_connections=10_000).evaluate()._decision.fix.change) == ["clients.timeout"]
 
 
 @pytest.mark.weekly
