@@ -44,7 +44,7 @@ def test_the_citation_and_the_changelog_have_the_version():
     project = PYPROJECT["project"]
     citation = yaml.safe_load((ROOT / "CITATION.cff").read_text(encoding="utf-8"))
     assert (citation["version"], citation["license"]) == (project["version"], project["license"])
-    listed = re.findall(r"^## (?!Unreleased$)(.+)$", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), re.MULTILINE)
+    listed = re.findall(r"^## (.+)$", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), re.MULTILINE)
     assert listed[0] == project["version"]
     releases = (ROOT / "docs" / "compatibility.md").read_text(encoding="utf-8")
     assert listed == re.findall(r"^\| (\d+\.\d+\.\d+) \|", releases, re.MULTILINE)
