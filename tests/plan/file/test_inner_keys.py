@@ -70,7 +70,8 @@ def test_no_unit_is_advised_for_a_share_that_is_too_large_in_any_unit(tmp_path):
 def test_an_index_overhead_that_can_be_a_percentage_is_refused(tmp_path):
     with pytest.raises(InputError, match='index_overhead is 30 without a unit: write "30%" or "3000%"'):
         read(tmp_path, f"{CLUSTER}placement.index_overhead = 30")
-    assert read(tmp_path, f"{CLUSTER}placement.index_overhead = 1.5").design.placing.index_overhead == 1.5
+    plan = read(tmp_path, f"{CLUSTER}placement.index_overhead = 1.5")
+    assert plan.design.placing.index_overhead == pytest.approx(1.5)
 
 
 STORE = (
