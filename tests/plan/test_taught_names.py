@@ -76,7 +76,7 @@ def taught_expressions():
         classes[f"plan.{method}()"] = getattr(module, getattr(Plan, method).__annotations__["return"])
     for method in ("tail_latency", "headroom", "recovery", "failures"):
         classes[f"system.{method}()"] = getattr(SystemPlan, method).__annotations__["return"]
-    return [f"{owner}.{name}" for owner, cls in classes.items() for name in public_names(cls)]
+    return [f"{owner}.{name}" for owner, cls in classes.items() for name in sorted(public_names(cls))]
 
 
 @pytest.mark.slow
@@ -91,10 +91,10 @@ def test_mypy_knows_the_type_of_every_taught_name(tmp_path):
     assert result.returncode == 0, result.stdout
     types = dict(zip(expressions, re.findall(r'Revealed type is "(.*)"', result.stdout), strict=True))
     assert [expression for expression, name in types.items() if re.search(r"^Any\b|-> Any$", name)] == [
-        "plan.value",  # a key can have any type
         "plan.interactive",  # ipywidgets has no types
-        "system.value",
+        "plan.value",  # a key can have any type
         "system.interactive",
+        "system.value",
     ]
     assert re.fullmatch(r"[\w.]*Timestamp \| None", types["plan.forecast().runs_out"])
     assert re.fullmatch(r"(builtins\.)?float \| None", types["plan.headroom().alert_rate"])
