@@ -82,6 +82,8 @@ def test_a_latency_that_a_pool_causes_gets_a_larger_pool_and_not_more_nodes():
     answer = plan_of(app, POSTGRESQL | {"latency": "20 ms"}, requests={"GET /": request}).evaluate()
     assert "need 19 connections" in answer._finding
     assert advised_change(answer) == {"services.app.pool": 24}
+    changed = plan_of(app | {"pool": 24}, POSTGRESQL | {"latency": "20 ms"}, requests={"GET /": request})
+    assert answer.recommended.headroom == pytest.approx(changed.evaluate().headroom, abs=0.01)
 
 
 @pytest.mark.parametrize("app", [APP, APP | {"pool": 4}])

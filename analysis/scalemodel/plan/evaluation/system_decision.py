@@ -89,8 +89,8 @@ class SystemDecision(Decision[SystemModel]):
             simulated_corrections = (confirm(model).corrections for model in models)
             new = next((other for other in simulated_corrections if other != corrections), corrections)
             if new == corrections and search.recommended is not None:
-                confirmed_search = search
                 new = confirm_headroom(search.recommended.model).corrections
+                confirmed_search = _with_corrected_recommendation(search, new)
             if new == corrections:
                 return search
             changes: dict[str, Any] = {
@@ -116,3 +116,10 @@ class SystemDecision(Decision[SystemModel]):
 
     def _smaller(self, variation: Variation[SystemModel], advised: SystemModel) -> Iterable[SystemModel]:
         return smaller_systems(self.planned.system, variation.components, advised)
+
+
+def _with_corrected_recommendation(search: Search[SystemModel], corrections: Corrections) -> Search[SystemModel]:
+    def corrected(fix: Fix[SystemModel]) -> Fix[SystemModel]:
+        return replace(fix, model=with_corrections(fix.model, corrections)) if fix is search.recommended else fix
+
+    return search.mapped(corrected)
