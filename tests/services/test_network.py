@@ -53,9 +53,17 @@ def test_calls_stay_in_the_region_of_their_caller(web, expected):
     assert SystemState(plan.system).utilisation("api") == pytest.approx(expected)
 
 
-def test_messages_stay_in_the_region_of_their_queue():
-    queues = {"jobs": API | {"capacity": 50_000, "consumer": "api", "regions": 1}}
+@pytest.mark.parametrize("queue", [{"regions": 1}, {"nodes": 1}, {}], ids=str)
+def test_the_consumers_of_all_regions_fetch_from_a_queue_without_a_system(queue):
+    queues = {"jobs": API | {"capacity": 50_000, "consumer": "api"} | queue}
     plan = plan_of(["jobs"], 4_500, {"api": API}, queues=queues, **in_regions(*REGIONS))
+    assert SystemState(plan.system).utilisation("api") == pytest.approx(0.5)
+
+
+def test_a_consumer_in_one_region_calls_only_the_nodes_of_that_region():
+    services = {"worker": WEB | {"regions": 1, "calls": ["api"]}, "api": API}
+    queues = {"jobs": API | {"capacity": 50_000, "consumer": "worker"}}
+    plan = plan_of(["jobs"], 4_500, services, queues=queues, **in_regions(*REGIONS))
     assert SystemState(plan.system).utilisation("api") == pytest.approx(1.5)
 
 
@@ -88,6 +96,7 @@ def with_consumers(span="stretched", web=(), worker=(), queue=(), rate=600, **ta
 MOSTLY_US = {"workload": {"regions": {US: 0.8, WEST: 0.1, EU: 0.1}}}
 RABBITMQ = {"system": "rabbitmq", "capacity": 20_000, "partitions": None}
 ONE_CLUSTER = {"regions": 1, "nodes": 3}
+PLAIN = {"system": None, "span": None, "workers": 8, "latency": "1 ms"}
 CONSUMER_GROUPS = [  # the last column is the share of the messages that the busiest worker gets
     (MOSTLY_US, (), 2 / 24),
     ({"web": {"regions": 1}}, (), 2 / 24),
@@ -104,6 +113,9 @@ CONSUMER_GROUPS = [  # the last column is the share of the messages that the bus
     (MOSTLY_US | {"queue": RABBITMQ, "worker": {"nodes": 4}}, (), 1 / 8),
     (MOSTLY_US | {"span": "per_region"}, (), 0.8 / 4),
     ({"span": "per_region"}, ("region",), 2 / 3 / 4),
+    ({"queue": PLAIN | ONE_CLUSTER}, (), 2 / 24),
+    ({"queue": PLAIN | ONE_CLUSTER | {"partitions": None}}, ("node",), 1 / 10),
+    ({"queue": PLAIN | {"regions": 2, "nodes": 6, "partitions": 16}}, (), 2 / 3 / 8),
 ]
 
 

@@ -121,7 +121,7 @@ def _consumer_groups(state: SystemState, queue: Part, scaler: LagScaler) -> list
     """Return the consumers of each region that receives messages. Those of a single cluster are one group."""
     assert queue.consumer is not None
     whole = [_ConsumerGroup(1.0, queue.partitions, scaler, 1)]
-    if region_count(state.system) == 1 or has_one_cluster(queue):
+    if region_count(state.system) == 1 or has_one_cluster(state.system, queue):
         return whole
     [largest] = SystemState(state.system.with_nodes({queue.consumer.to: scaler.max_replicas}), state.load).placements
     network = largest.network

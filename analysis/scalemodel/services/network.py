@@ -3,8 +3,8 @@
 Each component has a copy in each of its regions, with the nodes that are up there. Each type of request has a copy in
 each region with clients. A call goes to the nearest copy of its callee, and carries the round trip.
 
-The nodes of a consumer read the nearest cluster of a vendor's queue. Messages are published to the copy of a cluster,
-which deals them out to a copy for each region that reads it.
+The nodes of a consumer read the nearest cluster of a queue. Messages are published to the copy of a cluster, which
+deals them out to a copy for each region that reads it.
 """
 
 import math
@@ -78,28 +78,30 @@ def original_name(copy: str) -> str:
     return copy.partition(SEPARATOR)[0]
 
 
-def has_one_cluster(part: Part) -> bool:
-    """Return whether a component is a vendor's queue that runs in one region, or is stretched over several."""
-    return isinstance(part.rules, QueueRules) and part.rules.clusters == 1
+def _cluster_count(system: System, queue: Part) -> int:
+    return queue.rules.clusters if isinstance(queue.rules, QueueRules) else len(regions_of(system, queue))
+
+
+def has_one_cluster(system: System, queue: Part) -> bool:
+    """Return whether a queue runs in one region, or is stretched over several."""
+    return _cluster_count(system, queue) == 1
 
 
 def _is_read_by_nodes(system: System, part: Part) -> bool:
-    """Return whether a component is a vendor's queue whose consumer has its own nodes in each of its regions."""
-    if not isinstance(part.rules, QueueRules) or part.consumer is None:
-        return False
-    return not _is_one_queue(system.parts[part.consumer.to])
+    """Return whether a component is a queue whose consumer has its own nodes in each of its regions."""
+    return part.consumer is not None and not _is_one_queue(system.parts[part.consumer.to])
 
 
 def _is_read_across_regions(system: System, part: Part) -> bool:
-    """Return whether a component is a vendor's queue with a cluster that the nodes of several regions read."""
-    if not isinstance(part.rules, QueueRules) or part.consumer is None:
+    """Return whether a component is a queue with a cluster that the nodes of several regions read."""
+    if part.consumer is None:
         return False
-    return _is_read_by_nodes(system, part) and system.parts[part.consumer.to].regions > part.rules.clusters
+    return _is_read_by_nodes(system, part) and system.parts[part.consumer.to].regions > _cluster_count(system, part)
 
 
 def has_one_group(system: System, name: str) -> bool:
     """Return whether a component is a consumer whose messages follow its nodes, in whichever region they are."""
-    return system._is_consumer(name) and all(has_one_cluster(queue) for queue, _ in system._callers[name])
+    return system._is_consumer(name) and all(has_one_cluster(system, queue) for queue, _ in system._callers[name])
 
 
 def networks(system: System, lost: tuple[Level, ...] = (), *, joins_routes: bool = True) -> list[Network]:
@@ -275,15 +277,14 @@ class _Unfolding:
 
     def _has_one_entry(self, part: Part) -> bool:
         """Return whether the calls from all regions go to the first copy of a component."""
-        return _is_one_queue(part) or (has_one_cluster(part) and _is_read_by_nodes(self._system, part))
+        return _is_one_queue(part) or (_is_read_by_nodes(self._system, part) and has_one_cluster(self._system, part))
 
     def _reading_sites(self, queue: Part, cluster: _Site) -> list[_Site]:
         """Return the sites of a queue's consumer for which a cluster is the nearest."""
         assert queue.consumer is not None
         sites = self._layout[queue.consumer.to]
-        return [
-            site for site in sites if has_one_cluster(queue) or self._end(queue.name, site.region) == cluster.region
-        ]
+        is_only_cluster = has_one_cluster(self._system, queue)
+        return [site for site in sites if is_only_cluster or self._end(queue.name, site.region) == cluster.region]
 
     def _readers(self, part: Part, own_site: _Site) -> list[Part]:
         """Return the copy at a site, or one for each region that reads it. Their nodes share the messages evenly."""
@@ -351,8 +352,7 @@ class _Unfolding:
         """Return the partitions that the consumer of a region reads, including those of other regions without one."""
         assert queue.consumer is not None
         regions = self._regions(queue.name)
-        clusters = queue.rules.clusters if isinstance(queue.rules, QueueRules) else queue.regions
-        if clusters == 1:
+        if has_one_cluster(self._system, queue):
             return partitions
         end = self._end(queue.consumer.to, region)
         owners = sorted(regions_of(self._system, queue))  # a failed cluster keeps its own

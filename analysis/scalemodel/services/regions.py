@@ -4,7 +4,6 @@ from collections.abc import Collection, Sequence
 from typing import Protocol, runtime_checkable
 
 from .components import Level, Part, Rules, System
-from .queue_rules import QueueRules
 
 
 @runtime_checkable
@@ -79,7 +78,7 @@ def callees_without_trip(system: System) -> list[str]:
         calls += [
             (system.parts[call.to], start) for call in system.calls_of(caller) for start in regions_of(system, caller)
         ]
-        if isinstance(caller.rules, QueueRules) and caller.consumer is not None:  # its consumers fetch the messages
+        if caller.consumer is not None:  # its consumers fetch the messages
             calls += [(caller, start) for start in regions_of(system, system.parts[caller.consumer.to])]
     callees = (
         callee.name
