@@ -1,29 +1,38 @@
-"""The event queue: a heap of times, each with the number of its owner."""
+"""The event queue: a heap of times, each with the number of its owner.
 
-from scalemodel._base.jit import bare
+Positions are unsigned, which spares numba's handling of negative indices.
+"""
+
+import numpy as np
+
+from scalemodel._base.jit import in_loop
+
+ONE = np.uint64(1)
 
 
-@bare
+@in_loop
 def push(times, whom, size, time, one):
     """Add an event to a heap of `size` events."""
-    at = size
-    while at > 0 and times[(at - 1) >> 1] > time:
-        times[at], whom[at] = times[(at - 1) >> 1], whom[(at - 1) >> 1]
-        at = (at - 1) >> 1
+    at = np.uint64(size)
+    while at:
+        parent = (at - ONE) >> ONE
+        if times[parent] <= time:
+            break
+        times[at], whom[at] = times[parent], whom[parent]
+        at = parent
     times[at], whom[at] = time, one
 
 
-@bare
+@in_loop
 def pop(times, whom, size):
     """Remove the earliest of `size` events."""
-    last = size - 1
+    last = np.uint64(size - 1)
     time, one = times[last], whom[last]
-    at, child = 0, 1
+    at, child = np.uint64(0), ONE
     while child < last:
-        if child + 1 < last and times[child + 1] < times[child]:
-            child += 1
+        child += np.uint64(times[child + ONE] < times[child])  # a branch would be mispredicted half of the time
         if times[child] >= time:
             break
         times[at], whom[at] = times[child], whom[child]
-        at, child = child, 2 * child + 1
+        at, child = child, child + child + ONE
     times[at], whom[at] = time, one

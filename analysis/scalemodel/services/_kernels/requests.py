@@ -10,7 +10,8 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from scalemodel._base.jit import bare, kernel
+from scalemodel._base.jit import bare, in_loop, instructions, kernel
+from scalemodel._base.lazy import types
 from scalemodel.latency._kernels.draws import STEP, mixed, quantile
 from scalemodel.resilience._kernels.events import pop, push
 
@@ -111,14 +112,31 @@ class System(NamedTuple):
     ended: NDArray
 
 
-@bare
+@instructions
+def address_of(_, value):
+    """Return a pointer to a copy of a value, which lasts until the calling function returns.
+
+    The helpers get the `System` in this way, and read it as ``system[0]``. numba would pass each field of each array
+    as an argument, which takes longer than the simulation itself.
+    """
+
+    def store(context, builder, signature, values):
+        with builder.goto_entry_block():
+            address = builder.alloca(values[0].type)
+        builder.store(values[0], address)
+        return address
+
+    return types.CPointer(value)(value), store
+
+
+@in_loop
 def share(clock):
     """Return a random number in [0, 1)."""
     clock.random += STEP
     return np.float64(mixed(clock.random) >> np.uint64(11)) * 2.0**-53
 
 
-@bare
+@in_loop
 def choose(operation, nodes, clock):
     """Return the node that performs an operation."""
     first, n = operation.first_node, operation.nodes
@@ -144,14 +162,14 @@ def choose(operation, nodes, clock):
     return one
 
 
-@bare
+@in_loop
 def happens(system, time, one):
     """Add an event."""
-    push(system.times, system.whom, system.clock[0].events, time, one)
-    system.clock[0].events += 1
+    push(system[0].times, system[0].whom, system[0].clock[0].events, time, one)
+    system[0].clock[0].events += 1
 
 
-@bare
+@in_loop
 def done(part, now, seconds):
     """Return the end time of work that starts now."""
     if part.stall <= now < part.resume:
@@ -159,20 +177,20 @@ def done(part, now, seconds):
     return now + seconds + (part.resume - part.stall if now < part.stall < now + seconds else 0.0)
 
 
-@bare
+@in_loop
 def work(system, now, one):
     """Start a job on a worker."""
-    operation = system.operations[system.jobs[one].operation]
-    part, clock = system.parts[operation.part], system.clock[0]
+    operation = system[0].operations[system[0].jobs[one].operation]
+    part, clock = system[0].parts[operation.part], system[0].clock[0]
     clock.random += STEP
-    seconds = quantile(system.cells, operation.work, mixed(clock.random))
+    seconds = quantile(system[0].cells, operation.work, mixed(clock.random))
     part.worked += operation.occupied * seconds
     happens(system, done(part, now, seconds), one)
     if operation.occupied != 1:  # otherwise the end of the work also frees the worker
-        happens(system, done(part, now, operation.occupied * seconds), RELEASE + system.jobs[one].node)
+        happens(system, done(part, now, operation.occupied * seconds), RELEASE + system[0].jobs[one].node)
 
 
-@bare
+@in_loop
 def replace_first(heap, first, size, time):
     """Replace the earliest time of a heap, which is `size` values from position `first` on."""
     i = 0
@@ -187,7 +205,7 @@ def replace_first(heap, first, size, time):
     heap[first + i] = time
 
 
-@bare
+@in_loop
 def mapped(maps, which, time):
     """Return the response time for a time in the queue. Outside the map, both differ by a constant."""
     i = 0
@@ -200,26 +218,26 @@ def mapped(maps, which, time):
     return maps[which, 1, i - 1] + fraction * (maps[which, 1, i] - maps[which, 1, i - 1])
 
 
-@bare
+@in_loop
 def book(system, now, one):
     """Book the next free worker of a store for a job, whose response may come before that work has ended."""
-    operation = system.operations[system.jobs[one].operation]
-    part, clock = system.parts[operation.part], system.clock[0]
-    first = system.nodes[system.jobs[one].node].first_worker
+    operation = system[0].operations[system[0].jobs[one].operation]
+    part, clock = system[0].parts[operation.part], system[0].clock[0]
+    first = system[0].nodes[system[0].jobs[one].node].first_worker
     clock.random += STEP
-    seconds = quantile(system.cells, operation.work, mixed(clock.random))
-    start = max(now, system.free_at[first])
-    replace_first(system.free_at, first, part.workers, done(part, start, operation.occupied * seconds))
+    seconds = quantile(system[0].cells, operation.work, mixed(clock.random))
+    start = max(now, system[0].free_at[first])
+    replace_first(system[0].free_at, first, part.workers, done(part, start, operation.occupied * seconds))
     wait = max(done(part, start, seconds) - seconds - now, 0.0)
     included_wait = min(wait, operation.included_wait)
-    response = mapped(system.time_maps, operation.time_map, included_wait + seconds) + wait - included_wait
+    response = mapped(system[0].time_maps, operation.time_map, included_wait + seconds) + wait - included_wait
     happens(system, now + response, one)
 
 
-@bare
+@in_loop
 def release(system, now, node):
     """Free a worker of a node, and start the next waiting job."""
-    jobs = system.jobs
+    jobs = system[0].jobs
     following = node.first
     if following < 0:
         node.busy -= 1
@@ -231,15 +249,15 @@ def release(system, now, node):
 @bare
 def accept(system, now, one):
     """Give a job a thread, and a worker if one is free."""
-    jobs = system.jobs
+    jobs = system[0].jobs
     job = jobs[one]
-    node = system.nodes[job.node]
+    node = system[0].nodes[job.node]
     job.accepted = now
     node.held += 1
-    if system.operations[job.operation].time_map >= 0:
+    if system[0].operations[job.operation].time_map >= 0:
         book(system, now, one)
         return
-    if node.busy < system.parts[system.operations[job.operation].part].workers:
+    if node.busy < system[0].parts[system[0].operations[job.operation].part].workers:
         node.busy += 1
         work(system, now, one)
         return
@@ -253,10 +271,10 @@ def accept(system, now, one):
 @bare
 def call(system, now, asked, caller, came, attempt, root):
     """Send a job to a part."""
-    jobs, clock = system.jobs, system.clock[0]
+    jobs, clock = system[0].jobs, system[0].clock[0]
     one = clock.unused
-    job, operation = jobs[one], system.operations[asked]
-    part = system.parts[operation.part]
+    job, operation = jobs[one], system[0].operations[asked]
+    part = system[0].parts[operation.part]
     clock.unused = job.behind
     clock.room -= 1
     job.came, job.operation, job.caller, job.attempt, job.root = came, asked, caller, attempt, root
@@ -282,20 +300,20 @@ def call(system, now, asked, caller, came, attempt, root):
 @bare
 def arrive(system, now, one):
     """Route a job to a node, and give it a thread if one is free."""
-    jobs, clock = system.jobs, system.clock[0]
+    jobs, clock = system[0].jobs, system[0].clock[0]
     job = jobs[one]
-    operation = system.operations[job.operation]
-    part = system.parts[operation.part]
+    operation = system[0].operations[job.operation]
+    part = system[0].parts[operation.part]
     if operation.work < 0 or operation.nodes == 0:
         job.failed = operation.work >= 0
         happens(system, now, one)
         return
     if operation.partitions < 0:
-        owner = jobs[job.caller].node - system.operations[jobs[job.caller].operation].first_pooled
+        owner = jobs[job.caller].node - system[0].operations[jobs[job.caller].operation].first_pooled
         job.node = operation.first_node + np.int64((owner + share(clock)) * -operation.partitions)
     else:
-        job.node = choose(operation, system.nodes, clock)
-    node = system.nodes[job.node]
+        job.node = choose(operation, system[0].nodes, clock)
+    node = system[0].nodes[job.node]
     node.open += 1
     if part.threads == 0 or node.held < part.threads:
         accept(system, now, one)
@@ -307,7 +325,7 @@ def arrive(system, now, one):
     node.last_out = one
 
 
-@bare
+@in_loop
 def stop_waiting(part, jobs, one):
     """Remove a job from the list of timeouts."""
     job = jobs[one]
@@ -325,47 +343,47 @@ def stop_waiting(part, jobs, one):
 @bare
 def answer(system, now, one, failed):
     """Report a job's outcome to its caller; return the caller if no response is outstanding, or -1."""
-    job, clock = system.jobs[one], system.clock[0]
+    job, clock = system[0].jobs[one], system[0].clock[0]
     if job.caller == NOBODY:
         return -1
-    if failed and job.attempt < system.parts[system.operations[job.operation].part].attempts:
+    if failed and job.attempt < system[0].parts[system[0].operations[job.operation].part].attempts:
         call(system, now, job.operation, job.caller, job.came, job.attempt + 1, job.root)
         return -1
     if job.caller == CLIENT:
-        request = system.ended[clock.ended]
+        request = system[0].ended[clock.ended]
         clock.ended += 1
         request.came, request.answered, request.root = job.came, np.inf if failed else now, job.root
-        pause = system.operations[job.root].think
+        pause = system[0].operations[job.root].think
         if pause >= 0:
             clock.random += STEP
-            happens(system, now + quantile(system.cells, pause, mixed(clock.random)), ASK + job.root)
+            happens(system, now + quantile(system[0].cells, pause, mixed(clock.random)), ASK + job.root)
         return -1
-    above = system.jobs[job.caller]
+    above = system[0].jobs[job.caller]
     above.missing -= 1
     above.failed |= failed
     return job.caller if above.missing == 0 else -1
 
 
-@bare
+@in_loop
 def end(system, now, one):
     """End a job; return its caller if no response is outstanding, or -1."""
-    job, clock = system.jobs[one], system.clock[0]
-    operation = system.operations[job.operation]
-    part = system.parts[operation.part]
+    job, clock = system[0].jobs[one], system[0].clock[0]
+    operation = system[0].operations[job.operation]
+    part = system[0].parts[operation.part]
     if job.node >= 0:
-        node = system.nodes[job.node]
+        node = system[0].nodes[job.node]
         node.open -= 1
         node.held -= 1
         part.held += now - job.accepted
         following = node.first_out
         if following >= 0:
-            node.first_out, system.jobs[following].behind = system.jobs[following].behind, -1
+            node.first_out, system[0].jobs[following].behind = system[0].jobs[following].behind, -1
             accept(system, now, following)
     if job.due < np.inf:
-        stop_waiting(part, system.jobs, one)
+        stop_waiting(part, system[0].jobs, one)
     if operation.message >= 0 and not job.failed and (operation.handed == 1 or share(clock) < operation.handed):
         message = operation.message
-        while system.operations[message].passed_on and share(clock) < system.operations[message].passed_on:
+        while system[0].operations[message].passed_on and share(clock) < system[0].operations[message].passed_on:
             message += 1
         call(system, now, message, CLIENT, job.came + operation.trip, 1, message)  # the lag starts at the queue
     if operation.fill >= 0 and not job.hit and not job.failed:
@@ -380,14 +398,14 @@ def end(system, now, one):
 def go_on(system, now, one):
     """Make a job's next calls; if none remain, end the job and continue with its caller."""
     while one >= 0:
-        job = system.jobs[one]
-        operation = system.operations[job.operation]
+        job = system[0].jobs[one]
+        operation = system[0].operations[job.operation]
         while not job.failed and job.missing == 0 and job.call < operation.end_call:
             last = made = 0
             while not last:
-                asked = system.calls[job.call]
+                asked = system[0].calls[job.call]
                 if asked.share >= 0:
-                    made = asked.share == 1 or share(system.clock[0]) < asked.share
+                    made = asked.share == 1 or share(system[0].clock[0]) < asked.share
                 if made:
                     job.missing += asked.times
                     for _ in range(asked.times):
@@ -400,13 +418,14 @@ def go_on(system, now, one):
 
 
 @kernel
-def run(arrivals, kinds, until, room, system):
+def run(arrivals, kinds, until, room, tables):
     """Process the arrivals and all events up to the last arrival, or up to `until` if that is later.
 
     Return the number of arrivals consumed, and whether the work is complete. The run pauses when there is space for
     fewer than `room` jobs, events or finished requests.
     """
-    parts, operations, _, _, _, _, nodes, jobs, times, whom, clocks, ended = system
+    parts, operations, _, _, _, _, nodes, jobs, times, whom, clocks, ended = tables
+    system = address_of(tables)
     clock = clocks[0]
     consumed = 0
     while min(clock.room, (len(times) - clock.events) // 2, len(ended) - clock.ended) >= room:
