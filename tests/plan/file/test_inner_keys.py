@@ -67,11 +67,11 @@ def test_no_unit_is_advised_for_a_share_that_is_too_large_in_any_unit(tmp_path):
         read(tmp_path, f'{CLUSTER}workload.popularity = {{ law = "hotset", hot_share = 200, hot_requests = "50%" }}')
 
 
-def test_an_index_overhead_that_can_be_a_percentage_is_refused(tmp_path):
-    with pytest.raises(InputError, match='index_overhead is 30 without a unit: write "30%" or "3000%"'):
-        read(tmp_path, f"{CLUSTER}placement.index_overhead = 30")
-    plan = read(tmp_path, f"{CLUSTER}placement.index_overhead = 1.5")
-    assert plan.design.placing.index_overhead == pytest.approx(1.5)
+@pytest.mark.parametrize("ratio", [1.5, 6, 20])
+def test_a_saved_plan_opens_with_indices_that_are_larger_than_their_data(ratio, tmp_path):
+    """0.14.0 saved "600%" as 6, and a table of DynamoDB can have 20 global indices."""
+    plan = read(tmp_path, f"{CLUSTER}placement.index_overhead = {ratio}")
+    assert plan.design.placing.index_overhead == pytest.approx(ratio)
 
 
 STORE = (
@@ -87,7 +87,6 @@ STORE = (
         ("cluster.memory", 64, '"64 GB" or "64 B"'),
         ("object_bytes", 2, '"2 kB" or "2 B"'),
         ("cpu.read", 80, '"80 us" or "80 ms"'),
-        ("placement.index_overhead", 30, '"30%" or "3000%"'),
     ],
 )
 def test_an_ambiguous_number_is_refused_in_the_store_of_a_system_too(key, number, readings, tmp_path):
