@@ -13,7 +13,7 @@ from paths import ROOT
 
 from scalemodel import Plan, read_plan
 from scalemodel.cli import main
-from scalemodel.plan import SystemPlan
+from scalemodel.plan import SystemPlan, optimize_robust
 
 ON_A_VOLUME = """\
 system = "postgresql"
@@ -192,6 +192,14 @@ def test_a_search_confirms_its_design_only_if_the_changed_plan_is_confirmed(sear
 def test_the_best_design_of_an_exploration_keeps_the_guesses_of_its_plan():
     plan = read_plan(ROOT / "tests/data/corpus/mongodb_sharded.toml")
     result = plan.explore()
+    assert result.best.holds
+    assert not plan.replace(**result.change).evaluate()
+    assert not result.best
+
+
+def test_the_best_design_for_a_confidence_keeps_the_guesses_of_its_plan():
+    plan = read_plan(ROOT / "tests/data/corpus/mongodb_sharded.toml").replace(rate={"p5": 7e3, "p50": 8e3, "p95": 9e3})
+    result = optimize_robust(plan, confidence=0.9)
     assert result.best.holds
     assert not plan.replace(**result.change).evaluate()
     assert not result.best

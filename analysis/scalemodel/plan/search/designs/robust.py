@@ -154,7 +154,7 @@ def _search(
     evaluation = replace(
         evaluate(design, workload, search.targets, title=BEST_TITLE),
         _origin=summary.caveats,
-        _plan_estimates=plan_estimates(plan, proposal),
+        _plan_estimates=plan_estimates(plan, proposal, needs_history=False),
     )
     has_scenario_cost = summary.winner is not None and scenario_cost is not None and not only_best
     outcome = _Outcome(evaluation, hedge, len(scenarios), scenario_cost, budget, is_over_budget)
