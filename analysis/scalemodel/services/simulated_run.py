@@ -122,7 +122,7 @@ class SystemRun:
                 "overloaded; lower the load or shorten the simulation"
             )
         jobs = np.concatenate([system.jobs, np.zeros(extra_jobs, kernels.JOB)])
-        jobs["behind"][size:] = [*range(size + 1, size + extra_jobs), clock["unused"]]
+        jobs["behind"][size:] = np.append(np.arange(size + 1, size + extra_jobs), clock["unused"])
         clock["unused"] = size
         clock["room"] += extra_jobs
         times, event_targets = (

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping
 from concurrent.futures import Executor
 from dataclasses import dataclass, replace
 from functools import cached_property
+from typing import Any
 
 import numpy as np
 
@@ -30,6 +31,8 @@ PERCENTILES = {"p50": 0.5, "p99": 0.99, "p999": 0.999}
 
 MEAN_LOAD = SystemSituation("today", "mean", 1.0)
 
+_SHARE_COLUMNS = ("utilisation", "threads", "pool")
+
 
 @dataclass(frozen=True, eq=False, repr=False)
 class SimulatedSystem(Shown):
@@ -51,8 +54,13 @@ class SimulatedSystem(Shown):
     name: str
     requests: Mapping[str, Simulated]
     lags: Mapping[str, Simulated]
-    components: "pd.DataFrame"
+    _columns: Mapping[str, Any]
     _answered: int = 0
+
+    @cached_property
+    def components(self) -> "pd.DataFrame":
+        """A row per component. It is built on use, so that a verdict need not import pandas."""
+        return pd.DataFrame(self._columns)
 
     def percentile(self, name: str, p: float) -> Interval:
         """Return a latency percentile of all requests in seconds, between the bounds of its confidence interval.
@@ -76,12 +84,12 @@ class SimulatedSystem(Shown):
 
     @cached_property
     def _full(self) -> bool:
-        return bool((self.components.filter(["utilisation", "threads", "pool"]).max(axis=1) > FULL).any())
+        return any(share > FULL for name in _SHARE_COLUMNS for share in self._columns.get(name, ()))
 
     @property
     def title(self) -> str:
         """What was simulated, and which component is the busiest."""
-        utilisations = self.components.set_index("component").filter(["utilisation", "threads", "pool"]).max(axis=1)
+        utilisations = self.components.set_index("component").filter(_SHARE_COLUMNS).max(axis=1)
         return (
             f"{self.name}: {format_count(self._answered)} requests served, "
             f"busiest component {utilisations.idxmax()} at {format_share(utilisations.max())}"
@@ -190,7 +198,7 @@ def _of_worst_regions(result: SimulatedSystem, state: NetworkState) -> Simulated
         result,
         requests={name: slowest(result.requests, names) for name, names in copies.items()},
         lags={name: slowest(result.lags, names) for name, names in network.copies.items() if name in result.lags},
-        components=components.reset_index(),
+        _columns={str(name): column for name, column in components.reset_index().items()},
     )
 
 
@@ -229,15 +237,13 @@ def simulate_copies(
         _answered=sum(groups[request.name].answered for request in system.requests),
         requests={request.name: groups[request.name] for request in system.requests},
         lags={name: groups[name] for name in tables.groups[len(system.requests) :]},
-        components=pd.DataFrame(
-            {
-                "component": list(system.parts),
-                "calls_per_s": call_rates,
-                "utilisation": worker_use,
-                "threads": thread_use,
-            }
-            | ({"pool": _pool_use(tables, counters[2])} if system.has_pools else {})
-        ),
+        _columns={
+            "component": list(system.parts),
+            "calls_per_s": call_rates,
+            "utilisation": worker_use,
+            "threads": thread_use,
+        }
+        | ({"pool": _pool_use(tables, counters[2])} if system.has_pools else {}),
     )
 
 

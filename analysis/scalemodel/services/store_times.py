@@ -22,6 +22,7 @@ RARE_WAIT_SHARE = 1e-3
 """A wait that a smaller share of random arrivals has is not included in the store's latency."""
 
 _TIMES = np.geomspace(1e-4, 1e5, 1000)  # as multiples of the mean latency
+_COARSE_STEP = 32
 
 
 class TimeMap(NamedTuple):
@@ -38,9 +39,18 @@ def time_map(workers: Part, utilisation: float, latency: Latency) -> TimeMap:
     curve = _curve(workers.workers, workers.latency, workers.occupied)
     late_shares = np.maximum(curve.sf([utilisation], times)[0], 1e-300)
     queue_times = np.interp(-np.log(LATE_SHARES), np.maximum.accumulate(-np.log(late_shares)), times)
-    waiting_shares = waiting_tail(workers.workers, np.array([utilisation]), curve.service, times, 1.0)[0]
-    included_wait = float(times[waiting_shares > RARE_WAIT_SHARE].max(initial=0.0))
+    included_wait = _longest_usual_wait(curve, utilisation, times)
     return TimeMap(queue_times, np.asarray(latency.quantile(1 - LATE_SHARES)), included_wait)
+
+
+def _longest_usual_wait(curve: LoadCurve, utilisation: float, times: Floats) -> float:
+    """Return the last time at which a wait is not rare, or 0. Each time is costly, so a coarse pass finds the range."""
+
+    def usual(waits: Floats) -> Floats:
+        return waits[waiting_tail(curve.c, [utilisation], curve.service, waits)[0] > RARE_WAIT_SHARE]
+
+    start = max(len(usual(times[::_COARSE_STEP])) - 1, 0) * _COARSE_STEP
+    return float(usual(times[start : start + _COARSE_STEP]).max(initial=0.0))
 
 
 @array_cache(maxsize=32)
