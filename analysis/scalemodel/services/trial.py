@@ -39,10 +39,11 @@ SEED = 25
 
 
 class Percentile(NamedTuple):
-    """A simulated percentile in seconds, and the lower end of its 95% interval."""
+    """A simulated percentile in seconds, the lower end of its 95% interval, and whether it grew until the end."""
 
     low: float
     estimate: float
+    grows: bool = False
 
 
 class Trial(NamedTuple):
@@ -172,6 +173,8 @@ def _percentile(result: SimulatedSystem, name: str, own: Simulated, share: float
     """Return a percentile of all requests. Its lower end also allows for the uncertain share that fails."""
     low, estimate, _ = result.percentile(name, share)
     _, served_share, max_served_share = own.served()
-    if served_share < 1 and max_served_share > share and (served_share <= share or math.isfinite(low)):
+    if grows := math.isinf(estimate) and served_share > share:
+        low, estimate, _ = own.percentile(share / served_share)
+    if served_share < 1 and max_served_share > share:
         low = own.percentile(share / max_served_share)[0]
-    return Percentile(low, estimate)
+    return Percentile(low, estimate, grows)

@@ -140,13 +140,13 @@ def modest(p99="1 s", **tables):
     return Plan.of(requests=requests, services={"web": {"nodes": 6, "workers": 8, "latency": "5 ms"}}, **tables)
 
 
-def simulate_as(monkeypatch, low, estimate):
+def simulate_as(monkeypatch, low, estimate, *, grows=False):
     """Let each trial find a given p99, and return the list that collects their failures."""
     failures = []
 
     def trial_of(state, subjects):
         failures.append(state.network.lost)
-        return trial.Trial({name: {"p99": trial.Percentile(low, estimate)} for name in subjects})
+        return trial.Trial({name: {"p99": trial.Percentile(low, estimate, grows)} for name in subjects})
 
     monkeypatch.setattr(confirmation, "trial_of", trial_of)
     return failures
@@ -159,6 +159,25 @@ def test_the_lower_end_must_exceed_the_target_and_the_model_by_a_tenth(monkeypat
     modelled = modelled_p99(modest())
     simulate_as(monkeypatch, low * modelled, 1.5 * modelled)
     assert modest(f"{target * modelled} s").evaluate().holds == holds
+
+
+@pytest.mark.parametrize(("low", "holds"), [(1.08, True), (1.12, False)])
+def test_a_growing_latency_is_a_collapse_only_above_that_of_the_model(monkeypatch, low, holds):
+    seconds = low * modelled_p99(modest())
+    simulate_as(monkeypatch, seconds, seconds, grows=True)
+    assert modest().evaluate().holds == holds
+
+
+@pytest.mark.slow
+def test_a_stable_queue_that_is_nearly_full_does_not_collapse():
+    """Four workers of 20 ms handle 200 messages/s. At 199.4, M/M/4 has a p99 of 8 s, and fills for many minutes."""
+    part = {"nodes": 1, "workers": 4, "latency": "20 ms"}
+    plan = Plan.of(
+        requests={"page": {"rate": 50, "service": "api", "calls": ["jobs"]}},
+        services={"api": part | {"nodes": 4}, "worker": part | {"p99": "10 s"}},
+        queues={"jobs": {"nodes": 1, "workers": 8, "latency": "1 ms", "consumer": "worker"}},
+    )
+    assert 50 * (1 + plan.evaluate().headroom) == pytest.approx(199.4, abs=0.2)
 
 
 def test_a_failed_region_does_not_confirm_a_failed_zone(monkeypatch):

@@ -23,7 +23,7 @@ MIN_MODEL_ERROR = 1.1
 SURVIVAL_TRIALS = 4
 """The bisections that find the share of a load at which a simulation no longer refutes the model."""
 
-ROUNDING_MARGIN = 1 + 1e-9
+RECOMPUTATION_MARGIN = 1 + 1e-9
 """Keeps a figure that has passed within its own limit when it is computed again."""
 
 Model = TypeVar("Model", bound=MeasuredSystem)
@@ -116,7 +116,9 @@ def _confirm_at(model: MeasuredSystem, factor: float) -> Confirmation:
                 collapse = _collapse(group, situation, targets, finding.collapsed)
                 if factor > 1:
                     uses = (group.utilisation(collapse.component, other) for other in _hardest_first(group))
-                    collapse = collapse._replace(utilisation=max(collapse.utilisation, ROUNDING_MARGIN * max(uses)))
+                    collapse = collapse._replace(
+                        utilisation=max(collapse.utilisation, RECOMPUTATION_MARGIN * max(uses))
+                    )
                 corrections = corrections._replace(collapses=(*corrections.collapses, collapse))
             elif finding.ratios:
                 ratios = dict(corrections.ratios)
@@ -126,7 +128,7 @@ def _confirm_at(model: MeasuredSystem, factor: float) -> Confirmation:
                     key = target.metric.name, target.subject, situation.name
                     ratios[key] = ratio
                     times = (group.modelled_time(target, other) for other in passing)
-                    passed_times[key] = ROUNDING_MARGIN * max(times, default=0.0)
+                    passed_times[key] = RECOMPUTATION_MARGIN * max(times, default=0.0)
                 corrections = Corrections(tuple(ratios.items()), corrections.collapses, tuple(passed_times.items()))
             else:
                 passed.append(situation)
@@ -198,10 +200,11 @@ def _simulated(state: SystemState, targets: Sequence[Target], compared_with: Sys
                 if copy not in trial.percentiles:
                     unconfirmed.append(target.subject)
                     continue
-                low, estimate = trial.percentiles[copy][TIMES[target.metric]]
-                if math.isinf(low):  # a queue grows, or too many calls time out
+                low, estimate, grows = trial.percentiles[copy][TIMES[target.metric]]
+                exceeds_model = low > MIN_MODEL_ERROR * modelled  # a stable queue grows too, from empty to that length
+                if math.isinf(low) or (grows and exceeds_model):
                     return _Finding({}, state.busiest, [])
-                if not target.allows(low) and low > MIN_MODEL_ERROR * modelled > 0:
+                if not target.allows(low) and exceeds_model and modelled:
                     seconds = estimate if math.isfinite(estimate) else low
                     ratios[target] = max(ratios.get(target, 1.0), seconds / modelled)
     return _Finding(ratios, "", unconfirmed)
