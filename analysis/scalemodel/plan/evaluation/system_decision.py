@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import cached_property, partial
+from itertools import chain
 from typing import Any
 
 from ..._planner.checks import COST, Check
@@ -73,32 +74,24 @@ class SystemDecision(Decision[SystemModel]):
         return with_corrections(model, confirm(model).corrections)
 
     def search_with(self, choice: MoveChoice, horizon: float) -> Search[SystemModel]:
-        """Search in the model, and again if a simulation refutes the recommendation or its headroom.
-
-        A confirmed recommendation stays if the search finds none after its headroom was corrected.
-        """
+        """Search in the model, and again if a simulation refutes the recommendation or its headroom."""
         decision = self
-        confirmed_search: Search[SystemModel] | None = None
         for _ in range(MAX_SEARCHES):
             search = Decision.search_with(decision, choice, horizon)
-            if confirmed_search is not None and search.recommended is None:
-                break
             corrections = decision.planned.system._corrections
             fixes = filter(None, (search.recommended, search.fix))
             models = dict.fromkeys(model for fix in fixes for model in (fix.sized_for, fix.model))
-            simulated_corrections = (confirm(model).corrections for model in models)
-            new = next((other for other in simulated_corrections if other != corrections), corrections)
-            if new == corrections and search.recommended is not None:
-                new = confirm_headroom(search.recommended.model).corrections
-                confirmed_search = _with_corrected_recommendation(search, new)
-            if new == corrections:
+            recommended_models = [] if search.recommended is None else [search.recommended.model]
+            confirmations = chain(map(confirm, models), map(confirm_headroom, recommended_models))
+            simulated_corrections = (confirmation.corrections for confirmation in confirmations)
+            if (new := next((other for other in simulated_corrections if other != corrections), None)) is None:
                 return search
             changes: dict[str, Any] = {
                 "planned": with_corrections(self.planned, new),
                 "rebuild": corrected_rebuild(self.rebuild, new),
             }
             decision = replace(self, **changes)
-        return Search() if confirmed_search is None else confirmed_search
+        return Search()
 
     @property
     def _optional_fixes(self) -> list[Fix[SystemModel]]:
@@ -116,10 +109,3 @@ class SystemDecision(Decision[SystemModel]):
 
     def _smaller(self, variation: Variation[SystemModel], advised: SystemModel) -> Iterable[SystemModel]:
         return smaller_systems(self.planned.system, variation.components, advised)
-
-
-def _with_corrected_recommendation(search: Search[SystemModel], corrections: Corrections) -> Search[SystemModel]:
-    def corrected(fix: Fix[SystemModel]) -> Fix[SystemModel]:
-        return replace(fix, model=with_corrections(fix.model, corrections)) if fix is search.recommended else fix
-
-    return search.mapped(corrected)

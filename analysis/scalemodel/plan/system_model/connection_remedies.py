@@ -71,9 +71,15 @@ def connection_remedies(missed: Check) -> Iterator[Remedy[System]]:
         names = reached(model.system, request_of(model, target))
         yield from _larger_pools(model, [*names], MIN_POOL_SHARE_WITH_WAITS)
     elif missed.measured is not None and missed.measured.resource == POOL:
-        yield from _larger_pools(model, [target.subject], min(model.system.utilisation or 1.0, FULL_POOL_SHARE))
+        yield from _larger_pools(model, [target.subject], min(_max_share(model, target.subject), FULL_POOL_SHARE))
     elif lacks_connections(missed):
         yield _more_threads(model, model.system.parts[target.subject])
+
+
+def _max_share(model: MeasuredSystem, name: str) -> float:
+    """Return how busy a component may be: within the target, and no busier than a simulation has survived."""
+    collapse = model.collapse_of(name)
+    return min(model.system.utilisation or 1.0, collapse.utilisation if collapse else 1.0)
 
 
 def _highest_loads(model: MeasuredSystem, name: str) -> dict[PoolName, PoolLoad]:
@@ -87,9 +93,11 @@ def _larger_pools(model: MeasuredSystem, owners: list[str], min_share: float) ->
     """Yield larger sizes for those pools of some components that are fuller than a share."""
     loads = _highest_loads(model, owners[0])
     full_pools = {name: load for name, load in loads.items() if load.owner in owners and load.share >= min_share}
-    max_share = model.system.utilisation or 1.0
     for factor in POOL_FACTORS if full_pools else ():
-        sizes = {name: larger_pool_size(load.busy, load.pools, max_share, factor) for name, load in full_pools.items()}
+        sizes = {
+            name: larger_pool_size(load.busy, load.pools, _max_share(model, load.owner), factor)
+            for name, load in full_pools.items()
+        }
         if sizes := {name: size for name, size in sizes.items() if size > loads[name].pools.size}:
             yield _resized_pools(model.system, sizes)
 
@@ -231,7 +239,7 @@ def _more_threads(model: MeasuredSystem, store: Part) -> Remedy[System]:
     situations = [situation for situation in model.demand.situations if situation.binding]
     share = max(model.state_of(store.name, situation).threads(store.name) or 0.0 for situation in situations)
     pools = Pools(1, store.threads or 1)
-    return _limit_remedy(store, larger_pool_size(share * pools.size, pools, model.system.utilisation or 1.0))
+    return _limit_remedy(store, larger_pool_size(share * pools.size, pools, _max_share(model, store.name)))
 
 
 def _limit_remedy(store: Part, limit: int) -> Remedy[System]:
