@@ -140,17 +140,29 @@ def _simulated(run: _Run) -> Trial:
         with Stage("Confirming by simulation"):
             result = simulate_copies(SimulationTables(state), run.duration, MAX_JOBS, [SEED])
     except Overloaded:
-        return Trial({}, "" if failed_state is None else _root_cause(failed_state))
+        return Trial(_growing_percentiles(state)) if failed_state is None else Trial({}, _root_cause(failed_state))
     results = {**result.requests, **result.lags}
     if failed_state is not None and any(_ends_in(own, name, state, failed_state) for name, own in results.items()):
         return Trial({}, _root_cause(failed_state))
-    return Trial(
-        {
-            name: {label: _percentile(result, name, own, share) for label, share in PERCENTILES.items()}
-            for name, own in results.items()
-            if own.answered + own.batches.lost.sum() >= MIN_RESPONSES
-        }
-    )
+    return Trial(_percentiles(result))
+
+
+def _percentiles(result: SimulatedSystem) -> dict[str, dict[str, Percentile]]:
+    return {
+        name: {label: _percentile(result, name, own, share) for label, share in PERCENTILES.items()}
+        for name, own in {**result.requests, **result.lags}.items()
+        if own.answered + own.batches.lost.sum() >= MIN_RESPONSES
+    }
+
+
+def _growing_percentiles(state: NetworkState) -> dict[str, dict[str, Percentile]]:
+    """Return the latencies that grow in a run with so few calls that all of them can be in progress at once."""
+    tables = SimulationTables(state)
+    try:
+        result = simulate_copies(tables, MAX_JOBS / 2 / tables.call_rate, MAX_JOBS, [SEED])
+    except Overloaded:  # by a huge batch
+        return {}
+    return {name: own for name, own in _percentiles(result).items() if own["p99"].grows}
 
 
 def _ends_in(result: Simulated, name: str, usual_state: NetworkState, failed_state: NetworkState) -> bool:
