@@ -211,6 +211,16 @@ def test_consumers_near_a_service_make_up_for_those_with_a_round_trip_to_it(work
     assert state.lag("jobs").quantile(0.99) == pytest.approx(simulated.percentile("jobs", 0.99)[1], rel=0.1)
 
 
+def test_a_direct_call_of_a_consumer_waits_in_its_region_but_a_message_does_not():
+    """In a plain simulation of pulling workers, the p99 is 0.96 s for messages, and 1.1 to 1.4 s for direct calls."""
+    system = with_competing_consumers(6, {"requests.page.rate": 10, "requests.call": {"rate": 10, "service": "worker"}})
+    state = SystemState(system)
+    simulated = simulate(system, calls=3e5, seeds=iter([0]), progress=False)
+    lags = [state.lag("jobs").quantile(0.99), simulated.percentile("jobs", 0.99)[1]]
+    assert lags == pytest.approx([0.96, 0.96], rel=0.05)
+    assert min(state.response("call").quantile(0.99), simulated.percentile("call", 0.99)[1]) > 1.1
+
+
 def test_the_consumers_of_separate_clusters_do_not_help_each_other():
     """Each region is M/M/1 with 5 of 10 messages/s."""
     system = with_competing_consumers(3, {"queues.jobs.span": "per_region", "services.worker.latency": "100 ms"})

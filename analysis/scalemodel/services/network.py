@@ -9,7 +9,7 @@ deals them out to a copy for each region that reads it.
 
 import math
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import combinations, islice
@@ -71,6 +71,17 @@ class Network:
     def requests(self) -> Mapping[str, Request]:
         """The copies of the requests, by name."""
         return {request.name: request for request in self.system.requests}
+
+    @cached_property
+    def for_messages(self) -> "Network | None":
+        """The network in which lags are measured, if a consumer in several regions also gets direct calls.
+
+        A direct call waits in its own region, but a message takes a free worker in any.
+        """
+        system = _with_competitors(
+            self.system, (name for name, part in self.system.parts.items() if not part._competitors)
+        )
+        return None if system is self.system else replace(self, system=system)
 
 
 def original_name(copy: str) -> str:
@@ -236,19 +247,19 @@ def _with_fetch(part: Part) -> Part:
     return replace(part, consumer=replace(part.consumer, _trip=0.0), delivery_delay=delay)
 
 
-def _with_competitors(copies: System) -> System:
-    """Return the copies of a system, where those of a consumer share any queues without partitions that all read."""
+def _with_competitors(copies: System, names: Iterable[str]) -> System:
+    """Return the copies of a system, where some of a consumer share any queues without partitions that all read."""
     groups: dict[object, list[str]] = defaultdict(list)
-    for name, part in copies.parts.items():
-        queues = [queue for queue, _ in copies._callers[name]]
-        if part.routing == "shared" and copies._is_consumer(name) and not any(queue.partitions for queue in queues):
+    for name in (name for name in names if copies.parts[name].routing == "shared"):
+        queues = [queue for queue in copies.parts.values() if queue.consumer and queue.consumer.to == name]
+        if queues and not any(queue.partitions for queue in queues):
             sources = frozenset(copies._sources[queue.name][0] for queue in queues)
             groups[original_name(name), sources].append(name)
     competitors = {
-        name: replace(copies.parts[name], _competitors=tuple(names))
-        for names in groups.values()
-        if len(names) > 1
-        for name in names
+        name: replace(copies.parts[name], _competitors=tuple(group))
+        for group in groups.values()
+        if len(group) > 1
+        for name in group
     }
     return replace(copies, parts={**copies.parts, **competitors}) if competitors else copies
 
@@ -268,7 +279,8 @@ class _Unfolding:
         copies = {route.name: dict(self._requests(route)) for route in dict.fromkeys(routes.values())}
         requests = tuple(request for own_copies in copies.values() for request in own_copies.values())
         origins = {name: tuple(copies[route.name]) for name, route in routes.items()}
-        return Network(_with_competitors(replace(self._system, requests=requests, parts=parts)), nodes, lost, origins)
+        system = replace(self._system, requests=requests, parts=parts)
+        return Network(_with_competitors(system, filter(system._is_consumer, parts)), nodes, lost, origins)
 
     def _copies(self, part: Part) -> list[tuple[Part, _Site]]:
         sites = self._layout[part.name]

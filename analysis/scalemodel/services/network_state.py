@@ -195,8 +195,16 @@ class NetworkState:
         source, share = self.system._sources[queue]
         return share * self.arrivals[source].rate
 
+    @cached_property
+    def for_messages(self) -> "NetworkState | None":
+        """The state of the network in which lags are measured, if that is another one."""
+        network = self.network.for_messages
+        return network and NetworkState(network, self.load, self.cold, after_outage=self._after_outage)
+
     def lag(self, queue: str) -> ResponseTime:
         """Return the time from publishing a message until it has been handled."""
+        if self.for_messages is not None:
+            return self.for_messages.lag(queue)
         if queue not in self._lags:
             self._lags[queue] = self._read(lambda model: model.lag(self.system.parts[queue]))
         return self._lags[queue]

@@ -73,6 +73,8 @@ class SimulationTables:
     parts : mapping of str to Part
         The components, and then one for each connection pool. It has a thread for each connection, and no work.
         Last comes one for each queue with a delivery delay, or with partitions that share their workers.
+    for_messages : SimulationTables, optional
+        Those of the network in which lags are measured, if that is another one.
     """
 
     def __init__(self, state: NetworkState, outage: Outage | None = None) -> None:
@@ -81,6 +83,7 @@ class SimulationTables:
         self.network = state.network
         self.load = state.load
         self.outage = outage
+        self.for_messages = state.for_messages and SimulationTables(state.for_messages, outage)
         self._cold = state.cold
         workers_of = partial(as_workers, lost=state.network.lost)
         self._arrivals = arrivals(system, state.load, state.network.nodes, {}, state.cold, workers_of)

@@ -1,10 +1,11 @@
 """Discrete-event simulation of a system: the latency of requests and the utilisation of components."""
 
 import math
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import Executor
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import tee
 from typing import Any
 
 import numpy as np
@@ -213,6 +214,7 @@ def simulate_copies(
 ) -> SimulatedSystem:
     """Simulate a network, and return the results of its copies. See `simulate`."""
     system = tables.system
+    seeds, lag_seeds = tee(seeds) if isinstance(seeds, Iterator) else (seeds, seeds)
     rate = tables.load * sum(request.rate for request in system.requests if not request.users)
     source = Source.of((rate or 1.0) if tables.outage is None else ConstantLoad(rate or 1.0), duration)
     run = SystemRun(source, tables, max_jobs)  # the source generates the open arrivals only
@@ -232,6 +234,8 @@ def simulate_copies(
         name: replace(group, utilisation=np.where(np.isnan(worker_use), 0.0, worker_use))
         for name, group in (result.parts or {tables.groups[0]: result}).items()
     }
+    if tables.for_messages is not None:
+        groups |= simulate_copies(tables.for_messages, duration, max_jobs, lag_seeds, executor, progress=progress).lags
     return SimulatedSystem(
         name=system.title,
         _answered=sum(groups[request.name].answered for request in system.requests),
