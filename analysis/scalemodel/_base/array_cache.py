@@ -158,7 +158,8 @@ def _retained(value: object) -> RetainedObject:
         if isinstance(value.base, np.ndarray):  # a view keeps the whole array alive
             return RetainedObject(value, (value.base,), 0)
         return RetainedObject(value, (), value.nbytes)
-    return RetainedObject(value, value if isinstance(value, tuple) else tuple(vars(value).values()), 0)
+    parts = value if isinstance(value, tuple) else vars(value).values()
+    return RetainedObject(value, tuple([part for part in parts if isinstance(part, COUNTED_TYPES)]), 0)
 
 
 SHARED_MEMORY = CacheMemory(MAX_BYTES)

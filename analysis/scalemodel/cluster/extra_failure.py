@@ -1,6 +1,6 @@
 """The loss of one more node: the work that it hands to the nodes that share keys with it, and the worst such loss."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -17,6 +17,9 @@ MAX_HANDOVER_CELLS = 1_000_000
 
 MAX_RECEIVER_CELLS = 250_000
 """Receivers times nodes. Beyond 500 nodes, only the busiest are searched for the one that takes over the most."""
+
+Candidate = tuple[Ints, Floats]
+"""A lost node and the utilisation after its loss, in each placement."""
 
 
 class Handover(NamedTuple):
@@ -89,6 +92,10 @@ class ExtraFailure(NamedTuple):
         """The share of the keys that each node's loss leaves without a quorum, for reads or writes that occur."""
         return np.asarray(self.handover.unserved[self.requests.total_shares > 0].max(axis=0, initial=0.0))
 
+    def in_placements(self, rows: Ints) -> "ExtraFailure":
+        """Return the same loss in only some of the placements."""
+        return self._replace(hot_shards=self.hot_shards[rows])
+
     def eligible(self, region: int) -> Bools:
         """Return the nodes of a region, or of any, whose loss may be the worst, ``bool[placements, nodes]``.
 
@@ -119,12 +126,19 @@ class ExtraFailure(NamedTuple):
 
     def add_hot_key_work(self, handed: Floats, receiver: Ints) -> None:
         """Add the work for hot keys that one node of each placement takes over to ``handed[placements, lost]``."""
-        holders = self.cluster.shards.members.take(self.hot_shards, axis=0)
-        row, key, slot = _true_indices(holders == receiver[:, None, None])
-        shard = self.hot_shards[row, key]
+        row, key, shard, slot = self._hot_keys_on(receiver)
         hot_requests = self.requests.hot.take(key, axis=1)
         for failed_node, extra_work in self._after_each_failure(shard, slot, hot_requests, self.handover.hot_reads):
             np.add.at(handed.ravel(), handed.shape[1] * row + failed_node, extra_work)
+
+    def _hot_keys_on(self, node: Ints) -> tuple[Ints, Ints, Ints, Ints]:
+        """Return the placement, the number, the shard and the slot of each hot key on one node of each placement."""
+        holders = self.cluster.shards.members.take(self.hot_shards, axis=0)
+        _, keys, replicas = holders.shape
+        positions = np.flatnonzero(holders == node[:, None, None])
+        cells = positions // replicas  # several times as fast as `nonzero`, `unravel_index` or `divmod`
+        row = cells // keys
+        return row, cells - row * keys, self.hot_shards.take(cells), positions - cells * replicas
 
     def _after_each_failure(
         self, shard: Ints, slot: Ints, requests: Floats, extra_reads: Floats
@@ -143,13 +157,16 @@ class ExtraFailure(NamedTuple):
         step = max(MAX_HANDOVER_CELLS // (self.cluster.places.shape[1] * members.shape[1]), 1)
         extra_loads = [self._other_key_work(lost_nodes[i : i + step]) for i in range(0, len(lost_nodes), step)]
         loads = np.add(loads, np.concatenate(extra_loads)[lost_index], order="C")
-        row, key, failed_slot = _true_indices(members.take(self.hot_shards, axis=0) == lost[:, None, None])
-        shard = self.hot_shards[row, key]
+        row, key, shard, failed_slot = self._hot_keys_on(lost)
         reads, writes = self._extra_work(failed_slot, shard, self.handover.hot_reads)
-        extra_work = self.requests.hot[0, key, None] * reads + self.requests.hot[1, key, None] * writes
-        np.add.at(loads.ravel(), (nodes * row[:, None] + members.take(shard, axis=0)).ravel(), extra_work.ravel())
+        reads *= self.requests.hot[0].take(key)[:, None]
+        writes *= self.requests.hot[1].take(key)[:, None]
+        cells = members.take(shard, axis=0)
+        cells += nodes * row[:, None]
+        np.add.at(loads.ravel(), cells.ravel(), (reads + writes).ravel())
         loads[np.arange(len(loads)), lost] = 0.0
-        return np.where(self.handover.refused[lost][:, None], 0.0, loads)
+        loads[self.handover.refused[lost]] = 0.0
+        return loads
 
     def _other_key_work(self, lost_nodes: Ints) -> Floats:
         """Return the work for all keys but the hot ones that each lost node hands over, ``float64[lost, nodes]``."""
@@ -204,7 +221,7 @@ def worst_failure(
         Further candidates, which win ties.
     """
     placements, nodes = loads.shape
-    rows = np.arange(placements)
+    all_rows = np.arange(placements)
     is_eligible = np.broadcast_to(is_eligible, loads.shape)
     utilisation = loads * scale
     busiest = _first_largest(utilisation)
@@ -213,30 +230,39 @@ def worst_failure(
     most_work = other_key_work[:, is_eligible.any(axis=0)].max(axis=1)
     most_exposed = receivers[_first_largest(utilisation[:, receivers] + most_work * scale[receivers])]
 
-    def worst_for(receiver: Ints) -> tuple[Ints, Floats]:
+    def worst_for(receiver: Ints, rows: Ints) -> Candidate:
         """Return the loss that hands the most to one node of each placement, and that node's utilisation after it."""
         handed = other_key_work[np.searchsorted(receivers, receiver)]
         for failure in failures:
-            failure.add_hot_key_work(handed, receiver)
-        partner = _first_largest(np.where(is_eligible, handed, -np.inf))
-        utilisation_after = utilisation[rows, receiver] + handed[rows, partner] * scale[receiver]
+            failure.in_placements(rows).add_hot_key_work(handed, receiver)
+        partner = _first_largest(np.where(is_eligible[rows], handed, -np.inf))
+        utilisation_after = utilisation[rows, receiver] + handed[np.arange(len(rows)), partner] * scale[receiver]
         return partner, np.where(partner == receiver, 0.0, utilisation_after)
 
-    def tried(lost: Ints) -> tuple[Ints, Floats]:
-        """Return a loss with the highest utilisation after it, which is 0 if the node is not eligible."""
-        return lost, (after_failure(loads, failures, lost) * scale).max(axis=1) * is_eligible[rows, lost]
+    def tried(lost: Ints, rows: Ints) -> Candidate:
+        """Return a loss with the highest utilisation after it."""
+        loads_after = after_failure(loads[rows], [failure.in_placements(rows) for failure in failures], lost)
+        return lost, (loads_after * scale).max(axis=1)
 
-    candidates = [*map(tried, known), worst_for(busiest), worst_for(most_exposed), tried(busiest)]
-    losses, utilisations = zip(*candidates, strict=True)
-    return np.array(losses)[_first_largest(np.transpose(utilisations)), rows]
+    def only_where(is_needed: Bools, search: Callable[[Ints, Ints], Candidate], node: Ints) -> Candidate:
+        """Search only some placements. The others keep their node, with a utilisation of 0."""
+        lost, utilisation_after = node.copy(), np.zeros(placements)
+        if len(rows := np.flatnonzero(is_needed)):
+            lost[rows], utilisation_after[rows] = search(node[rows], rows)
+        return lost, utilisation_after
+
+    is_unknown = np.all([busiest != lost for lost in known], axis=0)
+    losses, utilisations = zip(
+        *(only_where(is_eligible[all_rows, lost], tried, lost) for lost in known),
+        worst_for(busiest, all_rows),
+        only_where(most_exposed != busiest, worst_for, most_exposed),
+        only_where(is_eligible[all_rows, busiest] & is_unknown, tried, busiest),
+        strict=True,
+    )
+    return np.array(losses)[_first_largest(np.transpose(utilisations)), all_rows]
 
 
 def _first_largest(scores: Floats) -> Ints:
     """Return the column of the largest score in each row. Of scores that differ only by rounding, the first wins."""
     largest = scores.max(axis=1, keepdims=True)
     return np.asarray((scores >= largest * (1 - 1e-9 * np.sign(largest)) - 1e-15).argmax(axis=1))
-
-
-def _true_indices(mask: Bools) -> tuple[Ints, ...]:
-    """Return the same as `numpy.nonzero`, which is slow for several dimensions."""
-    return np.unravel_index(np.flatnonzero(mask), mask.shape)

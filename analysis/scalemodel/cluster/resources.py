@@ -112,7 +112,7 @@ def _task_loads(profile: Profile, task: str) -> tuple[Floats, Floats]:
     cluster = profile.cluster
     base_work = task_work(cluster, *current_work_by_kind(cluster), task)
     loads, hot_key_loads = node_loads(cluster, base_work, *_requests(profile, is_cold=task in COLD_TASKS))
-    return np.maximum(loads, 0.0), hot_key_loads[:, :1].sum(axis=1)
+    return np.maximum(loads, 0.0), np.asfortranarray(hot_key_loads[:, :1].sum(axis=1))  # for a fast maximum of rows
 
 
 @array_cache(maxsize=256)
@@ -183,7 +183,7 @@ def _resource_loads(
     return loads, hottest, lost
 
 
-@array_cache(maxsize=64)
+@array_cache(maxsize=1024)
 def resource_profile(profile: Profile, demand: ResourceDemand, worst_for: ResourceDemand | None = None) -> Profile:
     """Return a profile with the loads of one resource in place of the operations.
 
@@ -196,7 +196,7 @@ def resource_profile(profile: Profile, demand: ResourceDemand, worst_for: Resour
     return replace(profile, busiest=band_of(busiest), mean=mean, hottest=hottest, most=busiest, loads=loads, lost=lost)
 
 
-@array_cache(maxsize=64)
+@array_cache(maxsize=1024)
 def busiest_resource(profiles: Sequence[Profile]) -> Profile:
     """Return a profile in which each node is as busy as its busiest resource.
 
