@@ -587,6 +587,10 @@ def test_an_infinite_variance_is_that_of_calls_that_end_at_their_p9999():
     assert scv_of(Pareto(0.001, 1.5)) == pytest.approx(mean_square / mean**2 - 1, rel=0.01)
 
 
+def test_a_finite_variance_includes_the_far_tail():
+    assert scv_of(Pareto(0.001, 2.01)) == pytest.approx(1 / (2.01 * 0.01))
+
+
 HEAVY_TAILS = [{"law": "pareto", "scale": "1 ms", "shape": shape} for shape in (1.8, 2, 2.01, 2.1)]
 
 
