@@ -21,10 +21,11 @@ def test_the_last_of_many_calls_behind_a_load_balancer():
 
 
 @pytest.mark.weekly
-def test_a_load_balancer_avoids_nodes_that_are_busy_for_long():
-    """What is left of a long work is met less often than by chance: else p99 would be 10% higher."""
+@pytest.mark.parametrize("routing", [None, "least"])
+def test_long_work_behind_a_load_balancer(routing):
+    """With `least`, what is left of it is met less often than by chance: else p99 would be 10% higher."""
     usual = from_percentiles({0.5: 1.0, 0.99: 12.0})
-    drawn = system(700, Part("web", nodes=6, routing="least", latency=usual * (0.006 / usual.mean())))
+    drawn = system(700, Part("web", nodes=6, routing=routing, latency=usual * (0.006 / usual.mean())))
     simulated = simulate(drawn, duration=2000, progress=False).percentile("GET /", 0.99)[1]
     assert SystemState(drawn).response("GET /").quantile(0.99) == pytest.approx(simulated, rel=0.05)
 

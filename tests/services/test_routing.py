@@ -2,11 +2,12 @@
 
 import math
 
+import numpy as np
 import pytest
 from verdicts import advised_change
 
 from scalemodel.errors import InputError
-from scalemodel.latency import Constant, Exponential, Gamma
+from scalemodel.latency import Constant, Exponential, Gamma, from_percentiles
 from scalemodel.plan import Plan
 from scalemodel.services import Call, Part, Request, System, simulate
 from scalemodel.services.state import SystemState
@@ -34,6 +35,21 @@ def erlang_p99(nodes, utilisation):
 @pytest.mark.parametrize(("routing", "in_turn"), [("random", 1), ("round robin", 12)])
 def test_one_worker_per_node_has_a_closed_form(routing, in_turn):
     assert p99_of(api_plan(routing=routing).system) == pytest.approx(erlang_p99(in_turn, 0.8), rel=0.002)
+
+
+@pytest.mark.parametrize("timeout", [math.inf, 600.0])
+@pytest.mark.parametrize(("nodes", "utilisation", "slowest"), [(6, 0.7, 12), (20, 0.4, 12), (6, 0.7, 6)])
+def test_round_robin_with_a_heavy_tail_agrees_with_lindleys_recursion(nodes, utilisation, slowest, timeout):
+    usual = from_percentiles({0.5: 1.0, 0.99: slowest})
+    latency = usual * (0.006 / usual.mean())
+    rng = np.random.default_rng(0)
+    work = latency.quantile((rng.permutation(1_000_000) + 0.5) / 1_000_000)
+    backlog = np.cumsum(work - rng.gamma(nodes, 0.006 / utilisation / nodes, len(work)))
+    responses = (backlog - np.minimum.accumulate(backlog))[:-1] + work[1:]
+    request = Request("page", rate=utilisation * nodes / 0.006, service="api")
+    system = System("api", (request,), {"api": Part("api", nodes=nodes, latency=latency, timeout=timeout)})
+    modelled = [SystemState(system).response("page").quantile(share) for share in (0.5, 0.9, 0.99)]
+    assert modelled == pytest.approx(np.quantile(responses, [0.5, 0.9, 0.99]), rel=0.04)
 
 
 def test_the_default_is_round_robin():

@@ -123,6 +123,22 @@ class ServiceTime(ArrayHolder):
         """Return the transform of the residual service time divided by `servers`."""
         return transform(_mass(_sped_up(self._residual_limited_mean(), servers), self.step))
 
+    def late_residual(self, kept_share: float, scv: float) -> Transform:
+        """Return the transform of a residual service time with the same mean, as calls meet it that arrive regularly.
+
+        They wait only for what remains after a delay, which is `kept_share` of the mean. With a heavy tail, they meet
+        fewer but longer rests. Otherwise, or if the delay exceeds the grid, the result is `residual`.
+        """
+        limited_mean = self._residual_limited_mean()
+        times = self.step * np.arange(CELLS + 1)
+        skipped_seconds = (1 - kept_share) * self.mean * (1 + scv) / 2
+        delay = np.interp(skipped_seconds, limited_mean, times)
+        beyond_grid = np.maximum(times + delay - times[-1], 0.0) * (limited_mean[-1] - limited_mean[-2]) / self.step
+        mass = _mass(
+            (np.interp(times + delay, times, limited_mean) + beyond_grid - skipped_seconds) / kept_share, self.step
+        )
+        return transform(mass) if mass[0] > 0 and skipped_seconds < limited_mean[-1] else self.residual(1)
+
     def first_free(self, servers: int) -> Transform:
         """Return the transform of the time until the first of `servers` busy servers is free."""
         survival = self._residual_survival()

@@ -65,6 +65,8 @@ class WorkerQueue:
     mean_visits : float
         Mean number of sequential visits of a request. A returning call waits for services that have not begun, so
         variance matters less with more visits (see `correlated_waits`).
+    spacing : (float, float), optional
+        For regular arrivals at one worker, the arguments of `ServiceTime.late_residual`.
     """
 
     workers: int
@@ -75,6 +77,7 @@ class WorkerQueue:
     fresh_share: float = 0.0
     full_service_share: float = 0.0
     mean_visits: float = 1.0
+    spacing: tuple[float, float] | None = None
 
     def scaled(self, factor: float) -> "WorkerQueue":
         """Return the queue with `factor` times the mean wait, to account for arrivals that are not Poisson.
@@ -98,6 +101,8 @@ class WorkerQueue:
         if not self.wait_probability:
             return NO_DELAY
         first_free, residual, departure = residuals(work, self.workers)
+        if self.spacing is not None:
+            first_free = residual = work.late_residual(*self.spacing)
         first_free = (
             (1 - self.fresh_share) * first_free + self.fresh_share * departure if self.fresh_share else first_free
         )

@@ -48,7 +48,11 @@ def round_robin_queue(nodes: int, workers: int, load: float, scv: float, calls: 
     shape = batch_rate * mean_square / max(node_variance, 1e-6 * batch_rate)
     if shape <= 1 or not queue.wait_probability:
         return queue
-    return _with_regular_arrivals(queue, shape, scv / mean + mean_square / mean**2 - 1)
+    regular = _with_regular_arrivals(queue, shape, scv / mean + mean_square / mean**2 - 1)
+    if workers > 1 or not 0 < regular.ratio < queue.ratio < 1:
+        return regular
+    kept_share = regular.ratio / (1 - regular.ratio) * (1 - queue.ratio) / queue.ratio  # of the mean wait
+    return replace(regular, spacing=(kept_share, scv))
 
 
 def _with_regular_arrivals(queue: WorkerQueue, shape: float, scv: float) -> WorkerQueue:
