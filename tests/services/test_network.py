@@ -481,6 +481,25 @@ def test_thousands_of_parallel_calls_take_their_time_without_an_overload():
     assert p99_of(plan) == pytest.approx(2.3, rel=0.1)
 
 
+def test_an_overloaded_callee_of_some_requests_has_no_percentile_on_any_grid():
+    """The widest grid spans years, so that the mean time between two visits of a component is a rounding error."""
+    services = {
+        "web": {"nodes": 5, "latency": "4.89 ms", "workers": 4},
+        "api": {"nodes": 6, "latency": "6.48 ms", "workers": 1, "calls": ["cache"]},
+    }
+    plan = plan_of(
+        [[{"to": "api", "share": 0.3}, {"to": "db", "times": 4}], "cache"],
+        1_980,
+        services,
+        requests={"report": {"rate": 0.92, "service": "web", "calls": [{"to": "db", "times": 27}]}},
+        stores={"db": {"nodes": 12, "latency": "4.28 ms", "workers": 16}},
+        caches={
+            "cache": REDIS | {"nodes": 5, "latency": "0.492 ms", "capacity": 2032.52, "hits": 0.5, "calls": ["db"]}
+        },
+    )
+    assert SystemState(plan.system, 1.5587962962962962).response("page").quantile(0.99) == math.inf
+
+
 # ---- users
 
 

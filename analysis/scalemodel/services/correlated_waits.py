@@ -136,6 +136,7 @@ def _correlation_factor(model: NetworkView, part: Part, visits: int, gap_seconds
     calls_elsewhere = min(nodes, (visits + 1) / 3) - 1  # calls at other nodes in between
     gap_seconds += calls_elsewhere * (gap_seconds + work.mean + model.mean(model.wait(part)))
     gap_seconds += work.mean * (1 - 1 / queue.workers)  # the other workers keep serving
+    gap_seconds = max(gap_seconds, 0.0)  # on a very wide grid, a mean is mostly a rounding error
     persistence = math.exp(-exit_probability * gap_seconds / (work.mean * correlation_time(queue.workers, utilisation)))
     persistence *= model.wait_correlation(part.name) if nodes == 1 else 1.0
     if visits <= MAX_VISITS:
