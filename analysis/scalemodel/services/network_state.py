@@ -198,8 +198,9 @@ class NetworkState:
     @cached_property
     def for_messages(self) -> "NetworkState | None":
         """The state of the network in which lags are measured, if that is another one."""
-        network = self.network.for_messages
-        return network and NetworkState(network, self.load, self.cold, after_outage=self._after_outage)
+        if (network := self.network.for_messages) is None:
+            return None
+        return NetworkState(network, self.load, self.cold, after_outage=self._after_outage)
 
     def lag(self, queue: str) -> ResponseTime:
         """Return the time from publishing a message until it has been handled."""

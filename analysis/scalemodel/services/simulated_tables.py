@@ -83,7 +83,7 @@ class SimulationTables:
         self.network = state.network
         self.load = state.load
         self.outage = outage
-        self.for_messages = state.for_messages and SimulationTables(state.for_messages, outage)
+        self.for_messages = None if state.for_messages is None else SimulationTables(state.for_messages, outage)
         self._cold = state.cold
         workers_of = partial(as_workers, lost=state.network.lost)
         self._arrivals = arrivals(system, state.load, state.network.nodes, {}, state.cold, workers_of)
