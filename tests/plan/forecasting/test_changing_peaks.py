@@ -66,7 +66,7 @@ def test_saturdays_that_double_yearly_keep_growing():
 def test_a_disk_must_hold_a_brief_spike():
     sizes = (1e7 * LOAD_TEST).rename("bytes")
     trend = cluster(USUAL).replace(data_history=sizes)._timeline.data
-    assert (trend.brief_spike, len(trend.spikes)) == (None, 1)
+    assert (trend.levels.brief_spike, len(trend.levels.spikes)) == (None, 1)
 
 
 def test_fit_offers_the_spike_as_an_event(tmp_path):

@@ -13,7 +13,7 @@ from random_histories import random_history
 from wording import says
 
 from scalemodel.plan import Plan
-from scalemodel.plan.history.trend import MAX_PAST_MONTHS
+from scalemodel.plan.history.levels import MAX_PAST_MONTHS
 
 BACKTEST = runpy.run_path(str(ROOT / "analysis/benchmarks/forecast.py"))
 

@@ -32,7 +32,7 @@ def test_a_trend_is_found_and_the_future_is_in_the_band(growth):
     truth = future(growth=growth, seed=1)
     assert ((low < truth) & (truth < high)).all()
     assert (high / low)[-1] > 1.1 * (high / low)[0]
-    assert (trend.shifts, trend.spikes) == ({}, [])
+    assert (trend.shifts, trend.levels.spikes) == ({}, [])
 
 
 def test_yearly_seasonality_is_forecast():
@@ -64,7 +64,7 @@ def test_one_spike_widens_the_band_and_leaves_the_trend():
     assert spiked.growth == pytest.approx(calm.growth, abs=0.01)
     assert median(spiked) == pytest.approx(median(calm), rel=0.03)
     assert np.quantile(spiked.paths(JANUARY, 1).peak, 0.95) > 2 * np.quantile(calm.paths(JANUARY, 1).peak, 0.95)
-    assert [date_of(spike.day) for spike in spiked.spikes] == [datetime.date(2025, 11, 28)]
+    assert [date_of(spike.day) for spike in spiked.levels.spikes] == [datetime.date(2025, 11, 28)]
 
 
 def test_a_yearly_spike_is_forecast_in_its_month():
@@ -83,7 +83,7 @@ def test_the_weights_are_the_likelihoods_that_scipy_computes():
     from scipy.stats import multivariate_normal
 
     trend = Trend(history(*series("2025-01-01", noise=0.2)))
-    level = trend._levels - trend._levels.mean()
+    level = trend.levels.logs - trend.levels.logs.mean()
     densities = np.array([multivariate_normal(cov=cov).pdf(level) for cov in trend._covariance(trend.months, GRID)])
     assert trend._posterior[0] == pytest.approx(densities / densities.sum(), rel=1e-6)
 
@@ -122,7 +122,7 @@ def test_only_a_lone_brief_spike_is_left_out(days, hours, is_left_out):
     times, load = series("2025-01-01", growth=0.0)
     is_spike = sum(between(times, f"2025-{day}T05", f"2025-{day}T0{5 + hours}") for day in days)
     trend = Trend(history(times, load * (1 + 2 * is_spike)))
-    assert (trend.brief_spike is not None) == is_left_out
+    assert (trend.levels.brief_spike is not None) == is_left_out
     assert (np.quantile(trend.paths(JANUARY, 1).peak, 0.95) < 20_000) == is_left_out
 
 
@@ -137,14 +137,14 @@ def test_a_spike_is_not_brief_if_the_rest_of_its_day_is_a_spike_too(factor, is_l
     times, load = series("2025-01-01", growth=0.0, noise=0.0)
     load = load * np.where(between(times, "2025-09-08", "2025-09-09"), factor, 1)
     load = np.where(between(times, "2025-09-08T20", "2025-09-08T21"), 60_000, load)
-    assert (Trend(history(times, load)).brief_spike is not None) == is_left_out
+    assert (Trend(history(times, load)).levels.brief_spike is not None) == is_left_out
 
 
 def test_a_sale_is_not_brief_although_each_days_peak_is():
     times, load = series("2025-01-01", growth=0.0)
     load = load * np.where(times % DAY == 6 * 3600, 2.5, 1) * (1 + between(times, "2025-09-08", "2025-09-09"))
     trend = Trend(history(times, load))
-    assert (trend.brief_spike, len(trend.spikes)) == (None, 1)
+    assert (trend.levels.brief_spike, len(trend.levels.spikes)) == (None, 1)
 
 
 @pytest.mark.parametrize(

@@ -144,7 +144,7 @@ def test_a_smaller_sale_does_not_lower_the_measured_growth():
 
 def test_the_first_days_of_a_season_are_no_spike():
     trend, _, _ = forecast("2025-03-01", "2026-06-30", SHAPES["a season from the 27th"])
-    assert trend.spikes == []
+    assert trend.levels.spikes == []
 
 
 def test_a_sale_across_the_last_two_months_ends_with_them():
@@ -153,3 +153,63 @@ def test_a_sale_across_the_last_two_months_ends_with_them():
 
     trend, peaks, _ = forecast("2025-08-01", "2026-09-30", factor)
     assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.1)
+
+
+def firm_order(trend, months):
+    paths = trend.paths(trend.history.first_month_ahead, months).peak
+    return np.quantile(paths.max(axis=1), 0.95)
+
+
+@pytest.mark.parametrize("last", ["2026-10-31", "2026-11-09"])
+@pytest.mark.parametrize("launch", ["2026-10-18", "2026-10-24"])
+@pytest.mark.parametrize("last_sale", [2025, 2026])
+def test_a_launch_in_the_month_of_a_sale_stays(last_sale, launch, last):
+    def factor(dates):
+        return sale(dates) ** (dates.year <= last_sale) * 1.5 ** (dates >= launch)
+
+    trend, peaks, _ = forecast("2025-03-01", last, factor)
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.06)
+
+
+def test_a_sale_that_was_seen_once_can_come_in_any_month():
+    trend, peaks, _ = forecast("2025-03-01", "2026-03-31", sale)
+    assert firm_order(trend, 3) == pytest.approx(2.5 * peaks.iloc[2], rel=0.1)
+
+
+@pytest.mark.parametrize(("first_day", "times"), [(2, 2.5), (12, 1)])
+def test_a_yearly_sale_can_come_a_week_early(first_day, times):
+    def factor(dates):
+        return 2.5 ** between(dates, f"10-{first_day:02}", f"10-{first_day + 9}")
+
+    trend, peaks, _ = forecast("2024-10-01", "2026-08-31", factor)
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.05)
+    assert firm_order(trend, 1) == pytest.approx(times * peaks.iloc[0], rel=0.12)
+
+
+def test_a_busy_weekday_that_began_after_a_sale_multiplies_it():
+    def factor(dates):
+        return sale(dates) * 1.6 ** ((dates.day_of_week == 2) & (dates >= "2026-02-01"))
+
+    trend, peaks, _ = forecast("2025-03-01", "2026-06-30", factor)
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert np.median(paths, axis=0) == pytest.approx(peaks.to_numpy(), rel=0.12)
+
+
+def test_a_quiet_season_lowers_only_the_peaks_of_the_months_that_it_fills():
+    trend, peaks, _ = forecast("2025-07-01", "2026-10-31", lambda dates: 0.6 ** between(dates, "07-01", "08-27"))
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert np.median(paths, axis=0) == pytest.approx(peaks.to_numpy(), rel=0.1)
+
+
+def test_a_month_with_one_more_busy_day_is_no_season():
+    def factor(dates):
+        return 2.0 ** (((dates.day > 9) & (dates.day < 16)) | (dates == "2025-10-16"))
+
+    trend, _, _ = forecast("2025-03-01", "2026-06-30", factor)
+    assert not trend.short_seasons
+
+
+def test_a_sale_at_both_ends_of_the_history_is_no_shift():
+    trend, peaks, _ = forecast("2025-08-01", "2026-09-30", lambda dates: 2.0 ** between(dates, "08-22", "09-10"))
+    assert not trend.shifts
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.05)

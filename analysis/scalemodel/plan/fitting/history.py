@@ -21,10 +21,10 @@ from ...units import MB
 from ..file.tables.errors import validate
 from ..file.tables.timeline import DataHistoryTable, HistoryTable, SeriesTable, Timeline, figures_of
 from ..history.history import MIN_WEEKS, History, HistorySource, TooShort, read_history
+from ..history.levels import Spike
 from ..history.months import date_of, parse_times
 from ..history.notes import MAX_NAMED, cautions, left_out_load, number, source
 from ..history.readers import TIME_COLUMNS, series_in, time_column
-from ..history.trend import Spike
 from ..history.units import NeedsKey, names_size
 
 MIN_STEP = 10.0
@@ -169,7 +169,7 @@ def _load_lines(path: Path, options: Mapping[str, Any], data_lines: Sequence[str
         lines.append(f"# read_fraction = {history.read_fraction:.2f} # of the last 28 days")
     lines += [line for note in filter(None, [*cautions(trend), left_out_load(trend)]) for line in comment(note)]
     lines += data_lines
-    if spikes := list(filter(None, [trend.brief_spike, *trend.spikes])):
+    if spikes := list(filter(None, [trend.levels.brief_spike, *trend.levels.spikes])):
         lines += ["", "[events]", *(_event(spike, history.end) for spike in spikes[:MAX_NAMED])]
     return lines
 

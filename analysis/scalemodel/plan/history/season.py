@@ -23,7 +23,7 @@ class Season(NamedTuple):
     @property
     def is_clear(self) -> bool:
         """Whether the means differ by more than a level shift. A history that only wanders gives less."""
-        from .trend import MIN_SHIFT  # imported on use: most plans have no history
+        from .levels import MIN_SHIFT  # imported on use: most plans have no history
 
         return bool(np.ptp(np.log(self.means)) > MIN_SHIFT)
 
@@ -50,8 +50,8 @@ def season_of(trend: "Trend") -> Season | None:
     peaks = np.median(paths.peak, axis=0)[rows] / max(trend.next_peak, history.recent) / growth
 
     # The spikes are kept separately. One in the first month is part of today's peak, which counts in every month.
-    excess = trend.yearly_excess
-    is_spike = np.isin(np.arange(12), trend.spike_months)
+    excess = trend.levels.yearly_excess
+    is_spike = np.isin(np.arange(12), trend.levels.spike_months)
     today = first % 12
     peaks /= np.exp(np.where(is_spike, excess - excess[today], -excess[today] * is_spike[today]))
     return Season(tuple(means.tolist()), tuple(peaks.tolist()), today)

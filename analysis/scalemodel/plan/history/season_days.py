@@ -1,0 +1,129 @@
+"""The days on which a short season raised or lowered the load, in each year of a history."""
+
+from dataclasses import dataclass
+from functools import cached_property
+from typing import NamedTuple
+
+import numpy as np
+from numpy.lib.stride_tricks import sliding_window_view
+
+from ..._base.arrays import Floats, Ints
+from ...units import days, years
+from .history import RECENT_DAYS
+from .levels import EDGE_DAYS, MAX_PAST_MONTHS, MIN_SHIFT, MONTHLY_GAPS, TYPICAL_DAY_QUANTILE, Levels
+from .months import EPOCH, first_day
+
+WEEK = 7
+
+BUSY_DAY_QUANTILE = 0.92
+"""Three or more busy days in each month reach this quantile always, but the typical day only in some months."""
+
+
+class SeasonRun(NamedTuple):
+    """A season in one year. Days count from the first of the history, and may lie outside it."""
+
+    start: int
+    stop: int
+
+
+@dataclass(frozen=True, eq=False)
+class DailyLoad:
+    """The peak of every day of a history."""
+
+    levels: Levels
+
+    @cached_property
+    def _rows(self) -> Ints:
+        """The days that have data."""
+        return self.levels.history.days - self.levels.history.days[0]
+
+    @cached_property
+    def _row_days(self) -> int:
+        return max(1, round(self.levels.history.step / days))
+
+    @cached_property
+    def _logs(self) -> Floats:
+        """The logarithm of each day's peak, without the usual growth. A row stands for the days up to the next."""
+        logs = np.log(self.levels.history.peaks) - self.levels.monthly_growth * self._rows * 12 * days / years
+        return np.repeat(logs, np.diff(self._rows, append=self._rows[-1] + self._row_days))
+
+    @cached_property
+    def _steps(self) -> Floats:
+        """How far the week from each day on is above the week before it, without what lasts up to three days."""
+        weekly = np.pad(self._logs[WEEK:] - self._logs[:-WEEK], (WEEK, 0))
+        lasting = np.median(sliding_window_view(np.pad(weekly, WEEK // 2), WEEK), axis=1)
+        return sliding_window_view(np.pad(lasting, (0, WEEK - 1)), WEEK).mean(axis=1)
+
+    def _edge(self, sign: float, first: int, last: int, default: int) -> int:
+        """Return the day from `first` to `last` with the largest step up or down, or a default if none is clear."""
+        steps = sign * self._steps[max(first, 0) : max(last + 1, 0)]
+        return max(first, 0) + int(steps.argmax()) if steps.max(initial=0) > MIN_SHIFT / 2 else default
+
+    def _between(self, start: int, stop: int) -> Floats:
+        return self._logs[max(start, 0) : max(stop, 0)]
+
+    def _typical_days(self, starts: Ints, stops: Ints) -> Floats:
+        """Return the typical day of each span; NaN if the history has none of its days."""
+        spans = map(self._between, starts, stops)
+        return np.array([np.quantile(logs, TYPICAL_DAY_QUANTILE) if len(logs) else np.nan for logs in spans])
+
+    def _busy_day(self, start: int, stop: int) -> float:
+        """Return one of the highest days of a span; NaN if the history has none of its days."""
+        logs = self._between(start, stop)
+        return np.quantile(logs, BUSY_DAY_QUANTILE, method="higher") if len(logs) else np.nan
+
+    def runs(self, months: range, sign: float) -> list[SeasonRun]:
+        """Return the run that made some months busy (sign 1) or quiet (-1), and then those of the other years."""
+        end = len(self._logs)
+        origin = int(self.levels.history.days[0])
+        start, stop = (min((first_day(month) - EPOCH).days - origin, end) for month in (months.start, months.stop))
+        # A few days make a month busy, but it takes almost all to make it quiet.
+        outside, inside = (EDGE_DAYS, RECENT_DAYS) if sign > 0 else (RECENT_DAYS, EDGE_DAYS)
+        start = self._edge(sign, start - outside, start + inside, start)
+        stop = self._edge(-sign, max(start + 1, stop - inside), stop + outside, stop)
+        offsets = [round(year * years / days) for year in range(-MAX_PAST_MONTHS // 12, MAX_PAST_MONTHS // 12 + 1)]
+        others = [SeasonRun(start + offset, stop + offset) for offset in offsets if offset]
+        return [SeasonRun(start, stop)] + [
+            self._moved(run, sign) for run in others if run.stop > 0 and run.start - WEEK < end
+        ]
+
+    def _moved(self, usual: SeasonRun, sign: float) -> SeasonRun:
+        """Return the run of another year. It can start a week earlier or later, and last four weeks longer."""
+        end = len(self._logs)
+        start = self._edge(sign, usual.start - WEEK, usual.start + WEEK, usual.start)
+        latest = usual.stop + RECENT_DAYS
+        may_go_on = 0 <= start < end < latest and sign * self._steps[start] > MIN_SHIFT
+        stop = max(usual.stop, end) if may_go_on else usual.stop
+        earliest = max(start + 1, usual.stop - WEEK)
+        stop = self._edge(-sign, earliest, latest, stop)
+        return SeasonRun(start, self._edge(-sign, earliest, usual.stop + WEEK, stop))  # a later fall can be a shift
+
+    def stands_out(self, run: SeasonRun, sign: float) -> bool:
+        """Return whether a run has days on both sides, and its busy days clearly differ from those of one side.
+
+        Otherwise the typical day has only met more or fewer busy days than in other months, or a holiday.
+        """
+        month = MONTHLY_GAPS[-1]
+        sides = np.array([self._busy_day(run.start - month, run.start), self._busy_day(run.stop, run.stop + month)])
+        is_holiday = sign < 0 and run.stop - run.start < TYPICAL_DAY_QUANTILE * RECENT_DAYS
+        return not is_holiday and bool(np.max(sign * (self._busy_day(*run) - sides)) > MIN_SHIFT)
+
+    def lifts(self, runs: list[SeasonRun], sign: float) -> Floats:
+        """Return the logarithm of the factor by which a season has moved each row. All 0 if the days do not show it.
+
+        The season's height is its smallest rise at a start, or as much as came and went in any year. More than that
+        is a level shift or a spike, and stays. No day is moved beyond the load beside its run, so a weaker or shorter
+        run leaves no dip.
+        """
+        margin = min(max(self._row_days, 2), WEEK)  # an edge can be a little off, or lie within a row
+        starts, stops = np.transpose(runs)
+        before = sign * self._typical_days(starts - margin - RECENT_DAYS, starts - margin)
+        after = sign * self._typical_days(stops + margin, stops + margin + RECENT_DAYS)
+        lower_side, higher_side = np.fmin(before, after), np.fmax(before, after)
+        rises = sign * self._typical_days(starts, np.minimum(starts + 2 * WEEK, stops)) - before
+        passed = (sign * self._typical_days(starts, stops) - higher_side)[~np.isnan(after)]
+        height = np.nanmax([min(rises[rises > MIN_SHIFT], default=0.0), *passed])
+        days_outside = np.maximum(starts[:, None] - self._rows, self._rows + 1 - stops[:, None])
+        floors = np.where(days_outside > 0, higher_side[:, None], lower_side[:, None])
+        lifts = np.clip(sign * self._logs[self._rows] - floors, 0, height if height > MIN_SHIFT else 0.0)
+        return sign * np.where(days_outside <= margin, np.nan_to_num(lifts), 0).max(axis=0)

@@ -1,0 +1,115 @@
+"""Find the seasons of a week to three months, which the monthly levels alone would take for two level shifts.
+
+The levels tell in which months such a season lies, and the daily peaks tell on which days.
+"""
+
+from dataclasses import replace
+from itertools import combinations
+from typing import NamedTuple
+
+import numpy as np
+
+from ..._base.arrays import Floats
+from .levels import MIN_SHIFT, Levels
+from .season_days import DailyLoad, SeasonRun
+
+MAX_MONTHS = 3
+"""The months within which an opposite change makes a jump the edge of a season."""
+
+
+class ShortSeason(NamedTuple):
+    """Some months, counted from January 1970, with the logarithm of their level over that of the months beside them."""
+
+    months: range
+    height: float
+    is_repeated: bool
+    """Whether one of its edges was also seen in another year."""
+    explains_shift: bool
+    """Whether one of its edges is a jump that no other year can confirm or refute."""
+
+
+class PastSeason(NamedTuple):
+    """A season with its run in each year, and the logarithm of the factor by which it has moved each row."""
+
+    season: ShortSeason
+    runs: list[SeasonRun]
+    lifts: Floats
+
+
+def _undoes(first: float, second: float) -> bool:
+    """Return whether the second change is opposite to the first, and of half to twice its size."""
+    return first != 0 and 0.5 <= -second / first <= 2
+
+
+def _candidates(levels: Levels) -> list[ShortSeason]:
+    """Return the months between two opposite changes that recur, or that explain a shift which no year refutes.
+
+    A change is undone only once, or a launch beside a busy December would pair with January's fall. Pairs that recur
+    come first, then the shortest, then the busy ones. A dip needs an edge that recurs, because an outage must not lower
+    the same months of the next year.
+    """
+    left = dict(levels.changes)
+    seen_once = {month for month in left if sum((other - month) % 12 == 0 for other in left) == 1}
+    pairs = sorted(
+        (not (levels.recurs(start) and levels.recurs(end)), end - start, left[start] < 0, start, end)
+        for start, end in combinations(left, 2)
+        if end - start <= MAX_MONTHS and left[start] * left[end] < 0
+    )
+    seasons = []
+    for is_new, _, _, start, end in pairs:
+        if not _undoes(left[start], left[end]):
+            continue
+        height = -levels.changes[end] if end in levels.shifts else levels.changes[start]
+        is_repeated = levels.recurs(start) or levels.recurs(end)
+        has_shift = any(abs(left[month]) > MIN_SHIFT for month in {start, end} & seen_once & set(levels.shifts))
+        explains_shift = has_shift and (is_repeated or (height > 0 and {start, end} <= seen_once))
+        if is_new and not explains_shift:
+            continue
+        if explains_shift or min(left[start], -left[end]) > MIN_SHIFT:
+            seasons.append(ShortSeason(range(start, end), height, is_repeated, explains_shift))
+        undone = min(left[start], -left[end], key=abs)
+        for month in left:
+            left[month] -= undone * ((month % 12 == start % 12) - (month % 12 == end % 12))
+    return seasons
+
+
+def _cut_candidates(levels: Levels) -> list[ShortSeason]:
+    """Return the busy months with which the history both begins and ends. Their fall comes a year before their rise."""
+    shifts = levels.shifts
+    return [
+        ShortSeason(range(rise - 12, fall), -shifts[fall], is_repeated=True, explains_shift=True)
+        for fall, rise in combinations(shifts, 2)
+        if rise - 12 <= levels.months[0] and levels.months[-1] < fall + 12 <= rise + MAX_MONTHS
+        if shifts[rise] > 0 and _undoes(shifts[rise], shifts[fall])
+    ]
+
+
+def _confirmed(levels: Levels) -> list[PastSeason]:
+    """Return the candidates that the days show. None unless one explains a shift: the trend has the other seasons."""
+    if np.ptp(levels.months) < 12 or not levels.shifts:
+        return []
+    load = DailyLoad(levels)
+    confirmed = []
+    for season in _candidates(levels) + _cut_candidates(levels):
+        sign = np.sign(season.height)
+        runs = load.runs(season.months, sign)
+        lifts = load.lifts(runs, sign)
+        if lifts.any() and load.stands_out(runs[0], sign):
+            confirmed.append(PastSeason(season, runs, lifts))
+    return confirmed if any(past.season.explains_shift for past in confirmed) else []
+
+
+def divided_out(recorded: Levels) -> tuple[Levels, list[PastSeason]]:
+    """Return the months without their short seasons, and those seasons in the order of their start.
+
+    One season can hide another, so what remains is searched again.
+    """
+    ordinary = recorded
+    seasons: dict[range, PastSeason] = {}
+    while new_seasons := [past for past in _confirmed(ordinary) if past.season.months not in seasons]:
+        seasons |= {past.season.months: past for past in new_seasons}
+        lifts = np.array([past.lifts for past in new_seasons])
+        factors = np.exp(lifts.max(axis=0, initial=0) + lifts.min(axis=0, initial=0))  # an overlap counts once
+        history = ordinary.history
+        ordinary = Levels(replace(history, peaks=history.peaks / factors, means=history.means / factors))
+    return ordinary, sorted(seasons.values(), key=lambda past: past.season.months.start)
