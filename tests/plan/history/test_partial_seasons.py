@@ -213,3 +213,12 @@ def test_a_sale_at_both_ends_of_the_history_is_no_shift():
     trend, peaks, _ = forecast("2025-08-01", "2026-09-30", lambda dates: 2.0 ** between(dates, "08-22", "09-10"))
     assert not trend.shifts
     assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.05)
+
+
+def test_a_holiday_that_hides_busy_weekdays_is_no_quiet_season():
+    def factor(dates):
+        return 1.8 ** (dates.day_of_week < 2) * 0.5 ** between(dates, "09-07", "09-16")
+
+    trend, peaks, _ = forecast("2025-05-01", "2026-09-21", factor)
+    assert not trend.short_seasons
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.15)
