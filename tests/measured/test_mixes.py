@@ -90,12 +90,22 @@ def in_whole_seconds(log):
 
 
 @pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
-@pytest.mark.parametrize("sale_rate", [75, 120])
-def test_requests_that_only_a_spike_has_do_not_bring_its_queue_into_the_idle_latency(sale_rate, logged):
-    rng = np.random.default_rng(0)
+@pytest.mark.parametrize("sale_rate", [75, 120, 270])
+@pytest.mark.parametrize("seed", range(3))
+def test_requests_that_only_a_spike_has_do_not_bring_its_queue_into_the_idle_latency(seed, sale_rate, logged):
+    rng = np.random.default_rng(seed)
     usual, sale = arrivals(rng, (300, 30)), 150 + arrivals(rng, (30, sale_rate))
     log, _ = served(rng, 4, ("GET /home", 0.04, usual), ("GET /sale", 0.04, sale))
-    assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(0.087, rel=0.35)  # the p99 of the work
+    assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(0.087, rel=0.1)  # the p99 of the work
+
+
+@pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
+@pytest.mark.parametrize(("workers", "work", "rate", "p99"), [(4, 0.04, 150, 0.087), (200, 0.2, 60, 0.38)])
+def test_a_last_stage_with_its_own_label_brings_its_work_but_not_its_queue(workers, work, rate, p99, logged):
+    rng = np.random.default_rng(0)
+    usual, last = arrivals(rng, (270, 30)), 270 + arrivals(rng, (30, rate))
+    log, _ = served(rng, workers, ("GET /home", 0.04, usual), ("GET /sale", work, last))
+    assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(p99, rel=0.15)
 
 
 @pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
@@ -107,6 +117,14 @@ def test_slow_requests_that_only_a_busy_stage_has_are_in_the_p99(workers, utilis
     assert 0.25 < fit_plan(logged(log)).laws["read"].quantile(0.99) < 0.6  # the p99 of the work is 0.27 s or 0.34 s
 
 
+@pytest.mark.parametrize("seed", range(3))
+def test_slow_requests_that_only_an_overload_has_are_in_the_p99_without_its_queue(seed):
+    rng = np.random.default_rng(seed)
+    cheap, costly = arrivals(rng, (300, 30)), 200 + arrivals(rng, (100, 15))
+    log, _ = served(rng, 4, ("GET /home", 0.01, cheap), ("GET /search", 0.3, costly))
+    assert fit_plan(log).laws["read"].quantile(0.99) == pytest.approx(0.5, rel=0.3)  # the p99 of the work
+
+
 @pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
 def test_the_spread_of_an_idle_server_is_no_queue(logged):
     rng = np.random.default_rng(0)
@@ -115,6 +133,15 @@ def test_the_spread_of_an_idle_server_is_no_queue(logged):
     log = Measurement(latency, np.append(usual, searches), label=["GET /"] * len(usual) + ["GET /s"] * len(searches))
     sample = fit_plan(logged(log)).load._latency_sample("read")
     assert np.median(sample.low[sample.label == sample.labels.index("GET /s")]) == pytest.approx(0.13, rel=0.2)
+
+
+@pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
+@pytest.mark.parametrize("seed", range(3))
+def test_a_short_quiet_stage_does_not_make_the_p99_of_a_mix_an_extrapolation(seed, logged):
+    rng = np.random.default_rng(seed)
+    usual, searches = arrivals(rng, (100, 9), (100, 40), (100, 80)), 100 + arrivals(rng, (200, 10))
+    log, _ = served(rng, 200, ("GET /home", 0.02, usual), ("GET /search", 0.15, searches))
+    assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(log.law.quantile(0.99), rel=0.05)
 
 
 def test_in_an_access_log_paths_with_numbers_are_one_kind_and_refusals_another(tmp_path):
