@@ -558,6 +558,25 @@ def test_users_behind_two_levels_of_threads_keep_their_rate():
     assert SystemState(plan.system).rate("web") == pytest.approx(simulated["calls_per_s"]["web"], rel=0.1)
 
 
+@pytest.mark.slow
+@pytest.mark.filterwarnings("error::RuntimeWarning")
+def test_the_headroom_of_users_is_found_although_a_higher_load_holds_threads_without_end():
+    services = {
+        "web": {"nodes": 14, "latency": "16.5 ms", "workers": 2, "threads": 17},
+        "api": {"nodes": 24, "latency": "44 ms", "workers": 6},
+    }
+    store = {"latency": {"read": "6.56 ms", "contention": 0}, "capacity": 1371.95, "regions": 1}
+    plan = plan_of(
+        [{"to": "db", "share": 0.3}, {"to": "api", "times": 2}, "db"],
+        0,
+        services,
+        {"users": 954, "think_time": "1650 ms", "p99": "708.52 ms"},
+        stores={"db": POSTGRES | store | {"max_connections": 10_000}},
+        **in_regions(US, WEST),
+    )
+    assert plan.evaluate().headroom > 0
+
+
 def test_the_users_of_all_regions_add_up():
     plan = users_plan(40, API, **in_regions(*REGIONS))
     assert SystemState(plan.system).requests["page"] == pytest.approx(40 / 0.031, rel=0.01)

@@ -186,8 +186,10 @@ def thread_queue(
     blocking_probability = 1.0
     departure_rates = np.zeros(threads)
     for count in range(threads):  # the machine repairman model
-        blocking_probability = offered_load * blocking_probability / (count + 1 + offered_load * blocking_probability)
-        departure_rates[count] = (1 - blocking_probability) / bottleneck_seconds
+        blocked_load = offered_load * blocking_probability
+        blocking_probability = blocked_load / (count + 1 + blocked_load)
+        busy_share = (count + 1) / (count + 1 + blocked_load)  # 1 - blocking_probability can round to 0
+        departure_rates[count] = busy_share / bottleneck_seconds
     state_count = max(math.ceil(source.max_concurrent), 1)
     log_probabilities = _log_arrival_probabilities(
         source, np.append(departure_rates, np.full(state_count, departure_rates[-1]))[:state_count], kind
