@@ -5,7 +5,7 @@ A month's level is its typical daily peak, plus its busy day if that has changed
 
 from dataclasses import dataclass, field
 from functools import cached_property
-from itertools import compress, product
+from itertools import compress, pairwise, product
 from typing import NamedTuple
 
 import numpy as np
@@ -220,12 +220,18 @@ class Levels:
         """
         usual_peaks = self.monthly[0] + self.busy + self.yearly_excess[self.months % 12]
         residuals = np.log(self.history.peaks[indices]) - usual_peaks
-        day_of_month = np.array([date_of(day).day for day in self.history.days[indices]])
-        changes = np.array([self.shifts.get(month, 0.0) for month in self.months.tolist()])
-        drops = -changes * (day_of_month <= EDGE_DAYS)
-        launches = np.append(changes[1:], 0) * (day_of_month > 30 - EDGE_DAYS)
-        in_level = np.max([drops, launches, self.busy[-1] - self.busy], axis=0, initial=0)
+        in_level = np.maximum(self.shifts_beside(self.history.days[indices]), self.busy[-1] - self.busy)
         return np.maximum(residuals - in_level, np.minimum(residuals, np.median(residuals)))
+
+    def shifts_beside(self, some_days: Ints) -> Floats:
+        """Return how far each day can be above its month's level, because it precedes a drop or follows a launch."""
+        dates = [date_of(day) for day in some_days]
+        next_month = dict(pairwise(self.months.tolist()))
+        drops = [-self.shifts.get(month_of(date), 0.0) * (date.day <= EDGE_DAYS) for date in dates]
+        launches = [
+            self.shifts.get(next_month.get(month_of(date), 0), 0.0) * (date.day > 30 - EDGE_DAYS) for date in dates
+        ]
+        return np.max([drops, launches], axis=0, initial=0)
 
     def highest_days(self, without: Spike | None) -> Ints:
         """Return the index of each month's highest day, apart from the day of a spike."""

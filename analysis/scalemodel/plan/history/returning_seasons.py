@@ -36,6 +36,7 @@ class ReturningSeasons:
         """How far each row of a busy season is above the ordinary level of its month; else minus infinity."""
         history, ordinary = self.recorded.history, self.ordinary
         above = np.log(history.peaks) - np.interp(history.months, ordinary.months, ordinary.monthly[0] + ordinary.busy)
+        above -= ordinary.shifts_beside(history.days)
         above = np.maximum(above, self._lifts - ordinary.busy[-1])  # a launch after a sale has raised that level
         is_busy = (self._lifts > MIN_SHIFT) & ~np.isin(history.days, [spike.day for spike in self.left_out])
         return np.where(is_busy, above, -np.inf)
