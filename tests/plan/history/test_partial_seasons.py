@@ -222,3 +222,64 @@ def test_a_holiday_that_hides_busy_weekdays_is_no_quiet_season():
     trend, peaks, _ = forecast("2025-05-01", "2026-09-21", factor)
     assert not trend.short_seasons
     assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.15)
+
+
+@pytest.mark.parametrize(
+    ("day", "times"), [("2025-10-04", 1.5), ("2025-10-27", 1.5), ("2025-11-04", 0.65), ("2025-11-15", 0.65)]
+)
+def test_a_shift_within_a_season_counts_once(day, times):
+    def factor(dates):
+        return 2.0 ** between(dates, "10-01", "11-30") * times ** (dates >= day)
+
+    trend, peaks, _ = forecast("2024-10-01", "2026-03-31", factor)
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert np.median(paths.max(axis=1)) == pytest.approx(peaks.max(), rel=0.1)
+
+
+@pytest.mark.parametrize("first", ["2024-10-01", "2025-03-01"])
+@pytest.mark.parametrize("second_sale", [1.6, 2, 3])
+def test_two_sales_in_one_month_both_return(second_sale, first):
+    def factor(dates):
+        return 2.0 ** between(dates, "10-03", "10-10") * second_sale ** between(dates, "10-20", "10-27")
+
+    trend, peaks, _ = forecast(first, "2026-05-31", factor)
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert not trend.shifts
+    assert np.median(paths.max(axis=1)) == pytest.approx(peaks.max(), rel=0.1)
+
+
+def divided_days(trend):
+    return np.sum(trend.levels.history.peaks < trend.history.peaks / 1.2)
+
+
+def test_a_launch_and_a_holiday_before_a_sale_are_no_second_sale():
+    def factor(dates):
+        is_holiday = between(dates, "10-11", "10-19")
+        return 1.5 ** (dates >= "2025-10-01") * 0.85**is_holiday * 3 ** between(dates, "10-20", "10-29")
+
+    trend, _, _ = forecast("2025-03-01", "2026-05-31", factor)
+    assert divided_days(trend) == 10
+
+
+def test_the_busy_days_of_every_month_are_no_second_sale():
+    def factor(dates):
+        return np.maximum(2.5 ** between(dates, "10-08", "10-17"), 1.5 ** ((dates.day > 20) & (dates.day < 26)))
+
+    trend, _, _ = forecast("2025-03-01", "2026-06-30", factor)
+    assert divided_days(trend) == 10
+
+
+def test_a_season_that_began_on_a_quiet_weekend_begins_on_a_weekday_next_year():
+    def factor(dates):
+        return 2.0 ** between(dates, "08-30", "10-31") * 0.6 ** (dates.day_of_week > 4)
+
+    trend, peaks, _ = forecast("2025-03-01", "2026-07-31", factor)
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.1)
+
+
+def test_monthly_rows_can_end_with_a_season():
+    months = pd.date_range("2024-10-01", "2025-12-01", freq="MS")
+    peaks = 1000 * 2.0 ** (months.month == 12)
+    trend = Trend(History(months.to_numpy("datetime64[D]").astype(np.int64), peaks, peaks, 31 * 86_400.0, peaks[-1]))
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert np.median(paths, axis=0) == pytest.approx([1000] * 11 + [2000], rel=0.05)

@@ -13,9 +13,6 @@ from .months import date_of, month_of
 from .season_days import WEEK
 from .short_seasons import PastSeason
 
-MAX_SALE_DAYS = 3 * WEEK
-"""A longer busy season is no sale. Its dates are certain."""
-
 
 @dataclass(frozen=True, eq=False)
 class ReturningSeasons:
@@ -77,7 +74,7 @@ class ReturningSeasons:
 
     @property
     def _sales(self) -> list[PastSeason]:
-        return [past for past in self.seasons if past.runs[0].stop - past.runs[0].start <= MAX_SALE_DAYS]
+        return [past for past in self.seasons if past.is_sale]
 
     def early_sales(self, future: Ints) -> Floats:
         """Return the `highest_days` of sales that come a week early, as Black Friday can."""
@@ -94,7 +91,7 @@ class ReturningSeasons:
         months = self.ordinary.months
         first = self.recorded.history.first_month_ahead
         sales = np.full((len(months), len(future)), -np.inf)
-        for season, _, lifts in self._sales:
+        for season, _, lifts, _ in self._sales:
             if not season.is_repeated:
                 is_before = future < first + (season.months.start - first) % 12
                 sales[np.ix_(months == season.months.start, is_before)] = self._busy_rows[lifts > 0].max()
@@ -115,7 +112,7 @@ class ReturningSeasons:
         rows = history.days - history.days[0]
         recent = rows[-1] - np.arange(RECENT_DAYS)
         strength = np.ones(len(future))
-        for _, runs, lifts in self.seasons:
+        for _, runs, lifts, _ in self.seasons:
             latest = max(runs)
             now = np.quantile(np.interp(recent, rows, lifts), TYPICAL_DAY_QUANTILE)
             usual = np.quantile(np.interp(recent - years / days, rows, lifts), TYPICAL_DAY_QUANTILE)

@@ -72,20 +72,48 @@ class DailyLoad:
         logs = self._between(start, stop)
         return np.quantile(logs, BUSY_DAY_QUANTILE, method="higher") if len(logs) else np.nan
 
-    def runs(self, months: range, sign: float) -> list[SeasonRun]:
-        """Return the run that made some months busy (sign 1) or quiet (-1), and then those of the other years."""
+    def run(self, months: range, sign: float) -> SeasonRun:
+        """Return the run that made some months busy (sign 1) or quiet (-1)."""
         end = len(self._logs)
         origin = int(self.levels.history.days[0])
         start, stop = (min((first_day(month) - EPOCH).days - origin, end) for month in (months.start, months.stop))
         # A few days make a month busy, but it takes almost all to make it quiet.
         outside, inside = (EDGE_DAYS, RECENT_DAYS) if sign > 0 else (RECENT_DAYS, EDGE_DAYS)
         start = self._edge(sign, start - outside, start + inside, start)
-        stop = self._edge(-sign, max(start + 1, stop - inside), stop + outside, stop)
+        return SeasonRun(start, self._edge(-sign, max(start + 1, stop - inside), stop + outside, stop))
+
+    def with_near_sales(self, run: SeasonRun) -> SeasonRun:
+        """Return a busy run with the sales in the four weeks beside it, which would pass for its ordinary load."""
+        start, stop = run
+        sale = self._sale_between(start - RECENT_DAYS, start - 1)
+        if sale and self._hides(start - RECENT_DAYS, sale.start - RECENT_DAYS, self._between(sale.stop, start)):
+            start = sale.start
+        sale = self._sale_between(stop + 1, stop + RECENT_DAYS)
+        if sale and self._hides(stop, sale.stop, self._between(stop, sale.start)):
+            stop = sale.stop
+        return SeasonRun(start, stop)
+
+    def _sale_between(self, first: int, last: int) -> SeasonRun | None:
+        """Return the days from a clear rise to a clear fall at least a week later, if there are any."""
+        start = self._edge(1, first, last - WEEK, last)
+        stop = self._edge(-1, start + 1, last, start)
+        return SeasonRun(start, stop) if stop - start >= WEEK else None
+
+    def _hides(self, beside: int, beyond: int, pause: Floats) -> bool:
+        """Return whether a sale raises the typical day beside a run, and the pause between the two is ordinary.
+
+        `beside` is the first day of the four weeks with the sale, and `beyond` that of the four weeks on its far side.
+        """
+        starts = np.array([beside, beyond])
+        raised, ordinary = self._typical_days(starts, starts + RECENT_DAYS)
+        return bool(np.median(pause) < ordinary + MIN_SHIFT < raised)
+
+    def in_each_year(self, run: SeasonRun, sign: float) -> list[SeasonRun]:
+        """Return a run, and then those of the other years."""
         offsets = [round(year * years / days) for year in range(-MAX_PAST_MONTHS // 12, MAX_PAST_MONTHS // 12 + 1)]
-        others = [SeasonRun(start + offset, stop + offset) for offset in offsets if offset]
-        return [SeasonRun(start, stop)] + [
-            self._moved(run, sign) for run in others if run.stop > 0 and run.start - WEEK < end
-        ]
+        others = [SeasonRun(run.start + offset, run.stop + offset) for offset in offsets if offset]
+        end = len(self._logs)
+        return [run] + [self._moved(other, sign) for other in others if other.stop > 0 and other.start - WEEK < end]
 
     def _moved(self, usual: SeasonRun, sign: float) -> SeasonRun:
         """Return the run of another year. It can start a week earlier or later, and last four weeks longer."""
@@ -111,16 +139,17 @@ class DailyLoad:
     def lifts(self, runs: list[SeasonRun], sign: float) -> Floats:
         """Return the logarithm of the factor by which a season has moved each row. All 0 if the days do not show it.
 
-        The season's height is its smallest rise at a start, or as much as came and went in any year. More than that
-        is a level shift or a spike, and stays. No day is moved beyond the load beside its run, so a weaker or shorter
-        run leaves no dip.
+        The season's height is its smallest rise at a start, or as much as came and went in any year. A run with which
+        the history begins has only its fall to show. More than that is a level shift or a spike, and stays. No day is
+        moved beyond the load beside its run, so a weaker or shorter run leaves no dip.
         """
         margin = min(max(self._row_days, 2), WEEK)  # an edge can be a little off, or lie within a row
         starts, stops = np.transpose(runs)
         before = sign * self._typical_days(starts - margin - RECENT_DAYS, starts - margin)
         after = sign * self._typical_days(stops + margin, stops + margin + RECENT_DAYS)
         lower_side, higher_side = np.fmin(before, after), np.fmax(before, after)
-        rises = sign * self._typical_days(starts, np.minimum(starts + 2 * WEEK, stops)) - before
+        first_weeks = sign * self._typical_days(starts, np.minimum(starts + 2 * WEEK, stops))
+        rises = first_weeks - np.where(np.isnan(before), after, before)
         passed = (sign * self._typical_days(starts, stops) - higher_side)[~np.isnan(after)]
         height = np.nanmax([min(rises[rises > MIN_SHIFT], default=0.0), *passed])
         days_outside = np.maximum(starts[:, None] - self._rows, self._rows + 1 - stops[:, None])

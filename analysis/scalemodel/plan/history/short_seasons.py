@@ -11,10 +11,13 @@ import numpy as np
 
 from ..._base.arrays import Floats
 from .levels import MIN_SHIFT, Levels
-from .season_days import DailyLoad, SeasonRun
+from .season_days import WEEK, DailyLoad, SeasonRun
 
 MAX_MONTHS = 3
 """The months within which an opposite change makes a jump the edge of a season."""
+
+MAX_SALE_DAYS = 3 * WEEK
+"""A longer busy season is no sale. Its dates are certain."""
 
 
 class ShortSeason(NamedTuple):
@@ -34,6 +37,7 @@ class PastSeason(NamedTuple):
     season: ShortSeason
     runs: list[SeasonRun]
     lifts: Floats
+    is_sale: bool
 
 
 def _undoes(first: float, second: float) -> bool:
@@ -92,10 +96,11 @@ def _confirmed(levels: Levels) -> list[PastSeason]:
     confirmed = []
     for season in _candidates(levels) + _cut_candidates(levels):
         sign = np.sign(season.height)
-        runs = load.runs(season.months, sign)
+        run = load.run(season.months, sign)
+        runs = load.in_each_year(load.with_near_sales(run) if sign > 0 else run, sign)
         lifts = load.lifts(runs, sign)
         if lifts.any() and load.stands_out(runs[0], sign):
-            confirmed.append(PastSeason(season, runs, lifts))
+            confirmed.append(PastSeason(season, runs, lifts, is_sale=run.stop - run.start <= MAX_SALE_DAYS))
     return confirmed if any(past.season.explains_shift for past in confirmed) else []
 
 
