@@ -11,8 +11,8 @@ from scalemodel.measured.queueing import Queue, Requests
 
 def test_a_kind_that_the_sample_lacks_comes_from_its_lowest_load():
     kind, in_sample = np.array([0, 0, 1, 1]), np.array([True, False, False, False])
-    requests = Requests(kind, np.full(4, 1000.0), np.ones(4), np.full(4, True), in_sample)
-    weights = mix_weights(requests, np.full(4, True), lambda: np.array([1.0, 2, 3, 4]))
+    requests = Requests(kind, np.full(4, 1000.0), np.ones(4), np.full(4, True), in_sample, in_sample)
+    weights, _ = mix_weights(requests, np.full(4, True), lambda: np.array([1.0, 2, 3, 4]))
     assert weights == pytest.approx([0.5, 0, 0.5, 0])
 
 
@@ -21,17 +21,44 @@ def unqueued(usual, added, needed=100):
     load, latency = np.array([(0, 0.9), (0, 1.1), *usual, *added], dtype=float).T
     rows = np.arange(len(load))
     kind = (rows >= 2 + len(usual)).astype(int)
-    requests = Requests(kind, np.full(len(load), 100.0), latency, rows >= 0, rows < 2)
-    return sorted(latency[Queue(requests, load).unqueued(rows[kind == 1], needed)])
+    requests = Requests(kind, np.full(len(load), 100.0), latency, rows >= 0, rows < 2, rows < 2)
+    return sorted(latency[Queue(requests, load, kind == 0).unqueued(rows[kind == 1], needed)])
 
 
 def test_a_kind_counts_up_to_the_load_at_which_the_others_waited():
     assert unqueued([(1, 1), (2, 1), (3, 4), (4, 6)], [(1, 5), (2, 9), (3, 8)]) == [5, 9]
 
 
-def test_a_kind_that_always_waited_loses_its_slowest_requests():
-    """They took 10 s on average, of which they waited 3 s."""
-    assert unqueued([(1, 4)], [(1, 6), (1, 8), (1, 11), (1, 15)]) == [6, 8]
+def test_a_costly_kind_counts_despite_a_short_wait():
+    """They took 10 s on average, of which they waited 1 s."""
+    assert unqueued([(1, 2)], [(1, 6), (1, 8), (1, 11), (1, 15)]) == [6, 8, 11, 15]
+
+
+def test_a_kind_that_queued_at_loads_that_no_other_met_is_left_out():
+    assert unqueued([(1, 1)], [(5, 4), (6, 9)]) == []
+    assert unqueued([(1, 1)], [(5, 4), (6, 4.1)]) == [4]
+
+
+def test_a_kind_that_queued_and_is_never_much_slower_than_the_sample_is_left_out():
+    assert unqueued([(1, 1), (2, 9)], [(1, 1.3), (2, 9)]) == []
+    assert unqueued([(1, 1), (2, 9)], [(1, 3), (2, 11)]) == [3]
+
+
+def test_a_kind_whose_latency_rises_with_the_load_is_left_out_although_the_others_did_not_wait():
+    assert unqueued([(1, 1), (20, 1)], [(load, load) for load in range(1, 21)], needed=2000) == []
+
+
+@pytest.mark.parametrize("ends_in_sample", [True, False])
+def test_a_kind_that_queued_later_is_weighted_only_by_requests_that_ended_at_low_load(ends_in_sample):
+    """The sample has 1,000 usual requests and 20 of a kind that is half of the log."""
+    kind, count = np.array([0, 1, 0, 1]), np.array([1000.0, 20, 1000, 1980])
+    in_sample = np.arange(4) < 2
+    ends = in_sample & np.array([True, ends_in_sample, True, True])
+    requests = Requests(kind, count, np.array([1.0, 5, 50, 54]), kind >= 0, in_sample, ends)
+    weights, is_left_out = mix_weights(requests, kind >= 0, lambda: np.array([0.0, 0, 50, 50]))
+    assert weights[1] / weights[0] == pytest.approx(50 if ends_in_sample else 1, rel=0.03)
+    assert weights[2:].tolist() == [0, 0]
+    assert is_left_out.tolist() == [False, not ends_in_sample] * 2
 
 
 def test_a_kind_that_is_only_slower_by_its_wait_is_left_out():

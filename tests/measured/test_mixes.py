@@ -118,11 +118,50 @@ def test_slow_requests_that_only_a_busy_stage_has_are_in_the_p99(workers, utilis
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_slow_requests_that_only_an_overload_has_are_in_the_p99_without_its_queue(seed):
+def test_slow_requests_that_only_an_overload_has_are_left_out_and_named(seed):
     rng = np.random.default_rng(seed)
     cheap, costly = arrivals(rng, (300, 30)), 200 + arrivals(rng, (100, 15))
     log, _ = served(rng, 4, ("GET /home", 0.01, cheap), ("GET /search", 0.3, costly))
-    assert fit_plan(log).laws["read"].quantile(0.99) == pytest.approx(0.5, rel=0.3)  # the p99 of the work
+    fitted = fit_plan(log)
+    assert fitted.laws["read"].quantile(0.99) == pytest.approx(0.0218, rel=0.1)  # the p99 of the cheap work
+    assert "the latencies leave out 14% of the requests, such as 'GET /search'" in fitted.to_toml()
+
+
+def on_shared_cores(times, work, cores):
+    """Return the latencies of requests that all run at once."""
+    running, latencies, now, progress = [], np.zeros(len(times)), 0.0, 0.0
+    for index, time in enumerate([*times.tolist(), 1e9]):
+        while running and (end := now + (running[0][0] - progress) * max(len(running) / cores, 1)) <= time:
+            now, (progress, done) = end, heapq.heappop(running)
+            latencies[done] = now - times[done]
+        if index < len(times):
+            now, progress = time, progress + (time - now) / max(len(running) / cores, 1)
+            heapq.heappush(running, (progress + work[index], index))
+    return latencies
+
+
+@pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
+@pytest.mark.parametrize(("other_rate", "sale_rate"), [(30, 75), (30, 270), (0, 120)])
+@pytest.mark.parametrize("start", [150.4, 156.2, 164.8])
+def test_a_spike_on_shared_cores_is_not_in_the_idle_latency(start, other_rate, sale_rate, logged):
+    rng = np.random.default_rng(0)
+    usual = arrivals(rng, (start, 30), (30, other_rate), (270 - start, 30))
+    times = np.append(usual, start + arrivals(rng, (30, sale_rate)))
+    order = np.argsort(times)
+    latencies = on_shared_cores(times[order], 0.04 * rng.gamma(6, 1 / 6, len(times)), 4)
+    log = Measurement(latencies, times[order], label=np.where(order < len(usual), "GET /home", "GET /sale"))
+    assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(0.087, rel=0.1)  # the p99 of the work
+
+
+def test_the_level_latency_of_a_full_queue_is_no_idle_latency():
+    """In the last stage, the server rejects a third of the requests, and the others wait for 0.2 s."""
+    rng = np.random.default_rng(0)
+    times = np.append(arrivals(rng, (270, 30)), 270 + arrivals(rng, (30, 150)))
+    is_sale = times >= 270
+    ok = ~is_sale | (rng.random(len(times)) > 1 / 3)
+    latencies = np.where(ok, 0.04 * rng.gamma(6, 1 / 6, len(times)) + 0.2 * is_sale, 0.001)
+    log = Measurement(latencies, times, ok=ok, label=np.where(is_sale, "GET /sale", "GET /home"))
+    assert fit_plan(log).laws["read"].quantile(0.99) == pytest.approx(0.087, rel=0.1)
 
 
 @pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
@@ -142,6 +181,7 @@ def test_a_short_quiet_stage_does_not_make_the_p99_of_a_mix_an_extrapolation(see
     usual, searches = arrivals(rng, (100, 9), (100, 40), (100, 80)), 100 + arrivals(rng, (200, 10))
     log, _ = served(rng, 200, ("GET /home", 0.02, usual), ("GET /search", 0.15, searches))
     assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(log.law.quantile(0.99), rel=0.05)
+    assert "leave out" not in fit_plan(logged(log)).to_toml()
 
 
 def test_in_an_access_log_paths_with_numbers_are_one_kind_and_refusals_another(tmp_path):

@@ -12,11 +12,12 @@ REQUESTS_FOR_P99 = 1000
 """The size of a sample that shows a p99. That of a mix cannot be extrapolated from its lower percentiles."""
 
 
-def mix_weights(requests: Requests, is_used: Bools, load_at_start: Callable[[], Floats]) -> Floats:
+def mix_weights(requests: Requests, is_used: Bools, load_at_start: Callable[[], Floats]) -> tuple[Floats, Bools]:
     """Return the weight of each row with which the used part of a sample has the mix of all used rows.
 
     The quietest stage of a test may have mostly cheap requests. A kind of which it has too few for the p99 of the mix
-    gets more from busier stages, without their queue.
+    gets more from busier stages, without their queue. The second result marks the kinds that ran only in a queue.
+    A latency that was measured in a queue is no idle latency, so they get no more.
     """
     kind = requests.kind
     count = requests.counts * is_used
@@ -27,18 +28,29 @@ def mix_weights(requests: Requests, is_used: Bools, load_at_start: Callable[[], 
     expected = shares * sampled.sum()
     differs = np.abs(sampled - expected) > MIN_DEVIATIONS * np.sqrt(expected.clip(min=MIN_DEVIATIONS**2))
     weights = in_sample.astype(np.float64)
+    is_left_out = np.zeros_like(in_sample)
     if not differs.any():
-        return weights
+        return weights, is_left_out
     needed = np.maximum(shares * REQUESTS_FOR_P99, MIN_REQUESTS_OF_KIND)
     is_lacking = differs & (sampled < needed)
-    queue = Queue(requests, load_at_start()) if is_lacking.any() else None
+    is_rare = is_lacking & (sampled < expected)
+    is_known = ~is_rare & (
+        np.bincount(kind, requests.counts * requests.in_sample * requests.ok) >= MIN_REQUESTS_OF_KIND
+    )
+    queue = Queue(requests, load_at_start(), is_known[kind]) if is_lacking.any() else None
     for index, rows in rows_by_kind(kind, np.flatnonzero(differs)):
         if queue and is_lacking[index]:
-            weights[queue.unqueued(rows[is_used[rows]], needed[index])] = 1
-        if chosen := weights[rows] @ count[rows]:
-            weights[rows] *= expected[index] / chosen
+            unqueued = queue.unqueued(rows[is_used[rows]], needed[index])
+            if len(unqueued):
+                weights[rows] = 0
+                weights[unqueued] = 1
+            elif is_rare[index]:
+                is_left_out[rows] = is_used[rows]
+                continue
+        weights[rows] *= expected[index] / (weights[rows] @ count[rows])
+    weights[is_left_out] *= 1 - count[is_left_out].sum() / totals.sum()  # they keep their share of the sample
     size = max(sampled.sum(), min(REQUESTS_FOR_P99, totals.sum()))
-    return weights * (size / (weights * count).sum())
+    return weights * (size / (weights * count).sum()), is_left_out
 
 
 def main_kinds(kind: Ints, count: Floats, seconds: Floats, windows: int) -> Bools:

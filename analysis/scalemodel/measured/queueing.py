@@ -6,6 +6,7 @@ import numpy as np
 
 from .._base.arrays import Bools, Floats, Ints
 from .._base.lazy import pd
+from .saturation import MAX_HEALTHY_FAILURES, MAX_LOAD_VARIATION, MIN_SLOWDOWN
 from .sustained import MIN_DEVIATIONS
 
 MIN_REQUESTS_OF_KIND = 10
@@ -13,109 +14,90 @@ MIN_REQUESTS_OF_KIND = 10
 
 
 class Requests(NamedTuple):
-    """The rows of a log. `in_sample` marks those at its lowest load, and `start` is None for rounded timestamps."""
+    """The rows of a log. `in_sample` marks those that are counted at its lowest load."""
 
     kind: Ints
     counts: Floats
     latency: Floats
     ok: Bools
     in_sample: Bools
-    start: Floats | None = None
+    ends_in_sample: Bools
 
 
 class Queue:
     """The wait at each load, which is the same for all kinds of request. `load` is what each row found at its start.
 
-    The kinds that the sample has show the wait: it is the time by which they exceed their mean latency in the sample.
+    The `is_known` rows show the wait: it is the time by which they exceed their kind's mean latency in the sample.
+    On shared cores, later requests slow a row too. So the waits in the sample say nothing of those at busier times.
     """
 
-    def __init__(self, requests: Requests, load: Floats) -> None:
+    def __init__(self, requests: Requests, load: Floats, is_known: Bools) -> None:
         self._requests = requests
         self._load = load
-        kind, count, latency, ok, in_sample, start = requests
+        kind, count, latency, ok, in_sample, _ = requests
         sample = count * (ok & in_sample)
-        sampled = np.bincount(kind, sample)
-        excess = latency - (np.bincount(kind, sample * latency) / sampled.clip(1))[kind]
-        known = np.flatnonzero(ok & (sampled >= MIN_REQUESTS_OF_KIND)[kind])
-        index, self._known_loads = pd.factorize(load[known], sort=True)
-        self._known_counts = np.bincount(index, count[known])
-        self._waits = np.bincount(index, (count * excess)[known]) / self._known_counts
-        self._previous_wait = np.zeros_like(load)
-        if start is not None:
-            known = known[np.argsort(start[known], kind="stable")]
-            self._previous_wait = np.append(0.0, excess[known])[np.searchsorted(start[known], start)]
-        self._sample_size = float(sample.sum())
+        excess = latency - (np.bincount(kind, sample * latency) / np.bincount(kind, sample).clip(1))[kind]
         self._usual_latency = float(np.average(latency, weights=sample))
         self._usual_spread = float(np.sqrt(np.average(excess**2, weights=sample)))
+        self._sample_size = float(sample.sum())
+        self._wait = np.zeros_like(load)
+        self._known_count = np.full_like(load, np.inf)
+        self._is_seen = in_sample.copy()
+        for part in (in_sample, ~in_sample):
+            if (known := part & ok & is_known).any():
+                index, loads = pd.factorize(load[known], sort=True)
+                counts = np.bincount(index, count[known])
+                self._wait[part] = np.interp(load[part], loads, np.bincount(index, (count * excess)[known]) / counts)
+                self._known_count[part] = np.interp(load[part], loads, counts)
+                self._is_seen |= part & (load <= loads[-1])
 
     def unqueued(self, rows: Ints, needed: float) -> Ints:
-        """Return those rows of one kind that stand for its idle latency; none if the sample must stand for it.
+        """Return those rows of one kind that show its idle latency; none if it ran only in a queue.
 
-        They are the rows up to the highest load without a wait beyond chance. If those are fewer than the `needed`
-        requests, rows at higher loads count without their wait. But then their work must exceed that wait, and
-        beyond chance the latency of the sample. Otherwise the queue alone may have made them slow.
+        They are the rows up to the highest load without a wait beyond chance, or else the `needed` requests at the
+        lowest loads, or else those that began and ended in the sample.
         """
-        needed = min(needed, self._requests.counts[rows].sum())
-        rows = self._without_unseen_queue(rows, needed)
+        index, _ = pd.factorize(self._load[rows], sort=True)
+        totals = np.cumsum(np.bincount(index, self._requests.counts[rows]))
+        last = min(int(np.searchsorted(totals, needed)), len(totals) - 1)
+        is_free = self._is_free(rows, index) & (np.bincount(index, ~self._is_seen[rows]) == 0)
+        latency, usual = self._requests.latency, self._usual_latency
+        is_served = self._mean(self._requests.ok, rows) >= 1 - MAX_HEALTHY_FAILURES  # a full queue is level too
+        for calmest in (rows[index <= np.flatnonzero(is_free).max(initial=last)], rows[index <= last]):
+            mean = self._mean(latency, calmest)
+            is_level = is_served and self._mean(latency, rows) <= MAX_LOAD_VARIATION * mean
+            # A wait looks like work if it is short, or at a load that no other kind met.
+            is_clear = self._is_seen[calmest].all() and not usual < mean < MIN_SLOWDOWN * usual
+            if (is_level or is_clear) and self._is_calm(calmest):
+                return calmest
+        sampled = rows[self._requests.in_sample[rows] & self._requests.ends_in_sample[rows]]
+        is_enough = self._requests.counts[sampled].sum() >= MIN_REQUESTS_OF_KIND
+        return sampled if is_enough and self._is_calm(sampled) else rows[:0]
+
+    def _is_free(self, rows: Ints, index: Ints) -> Bools:
+        """Return whether the rows up to each load had no wait beyond chance. `index` is the rank of their loads."""
         count = self._requests.counts[rows]
-        latency = self._requests.latency[rows]
-        index, loads = pd.factorize(self._load[rows], sort=True)
         counts = np.bincount(index, count)
         totals = np.cumsum(counts)
-        last = min(int(np.searchsorted(totals, needed)), len(loads) - 1)
-        if not len(self._known_loads):
-            return rows[index <= last]
+        waits = np.cumsum(np.bincount(index, count * self._wait[rows])) / totals
+        variances = np.cumsum(counts * np.bincount(index, count / self._known_count[rows])) / totals**2
+        return waits <= MIN_DEVIATIONS * self._usual_spread * np.sqrt(variances + 1 / self._sample_size)
 
-        # Each array describes the rows up to a load. The standard errors are in units of the latencies' spread.
-        waits = np.cumsum(counts * np.interp(loads, self._known_loads, self._waits)) / totals
-        known_counts = np.interp(loads, self._known_loads, self._known_counts)
-        errors = np.sqrt(np.cumsum(counts**2 / known_counts) / totals**2 + 1 / self._sample_size)
-        is_free = waits <= MIN_DEVIATIONS * errors * self._usual_spread
-        last = np.flatnonzero(is_free & (loads < self._known_loads[-1])).max(initial=last)
-        if is_free[last]:
-            return rows[index <= last]
+    def _is_calm(self, rows: Ints) -> bool:
+        """Return whether some rows had no wait, or a short one beside the time that they add to the usual latency."""
+        index, _ = pd.factorize(self._load[rows], sort=True)
+        wait = 0 if self._is_free(rows, index)[-1] else self._mean(self._wait, rows)
+        wait = max(wait, _rise(self._load[rows], self._requests.latency[rows]))
+        added = self._mean(self._requests.latency, rows) - self._usual_latency
+        return wait == 0 or added < MIN_SLOWDOWN * (added - wait)
 
-        successes = count * self._requests.ok[rows]
-        means, squares, previous_waits = (
-            np.cumsum(np.bincount(index, successes * values)) / np.cumsum(np.bincount(index, successes)).clip(1e-9)
-            for values in (latency, latency**2, self._previous_wait[rows])
-        )
-        longest_waits = np.maximum(waits, previous_waits).clip(0)  # on shared cores, later requests slow a row too
-        works = means - longest_waits
-        work_errors = np.sqrt((errors**2 + 1 / totals) * (squares - means**2).clip(0))
-        shows_work = (works > longest_waits) & (works > self._usual_latency + MIN_DEVIATIONS * work_errors)
-        # With rounded timestamps, fewer requests may be those of the step in which the queue began or ended.
-        shows_work &= totals >= (needed if self._requests.start is None else MIN_REQUESTS_OF_KIND)
-        last = np.flatnonzero(shows_work[: last + 1]).max(initial=-1)
-        return self._without_wait(rows[index <= last], waits[last] - work_errors[last]) if last >= 0 else rows[:0]
-
-    def _without_unseen_queue(self, rows: Ints, needed: float) -> Ints:
-        """Return the rows of a kind, or only the first if it queued at loads that no other kind met.
-
-        There, only a latency that rises with the load shows a queue. It may have begun at the others' highest load.
-        """
-        _, count, latency, *_ = self._requests
-        index, loads = pd.factorize(self._load[rows], sort=True)
-        last = min(int(np.searchsorted(np.cumsum(np.bincount(index, count[rows])), needed)), len(loads) - 1)
-        calmest = rows[index <= last]
-        highest_known = self._known_loads.max(initial=0)
-        load = self._load[calmest]
-        if loads[last] <= highest_known or not _rises(load, latency[calmest]):
-            return rows
-        calmest = calmest[np.lexsort((latency[calmest], load))]
-        fewest = int(np.searchsorted(np.cumsum(count[calmest]), MIN_REQUESTS_OF_KIND)) + 1
-        return calmest[: max(fewest, np.count_nonzero((load < highest_known) | (load == 0)))]
-
-    def _without_wait(self, rows: Ints, wait: float) -> Ints:
-        """Return the fastest rows, as many as have the mean latency of all less a wait."""
-        rows = rows[self._requests.ok[rows] | (self._requests.latency[rows] > wait)]  # a rejection does not wait
-        rows = rows[np.argsort(self._requests.latency[rows], kind="stable")]
-        count = self._requests.counts[rows]
-        means = np.cumsum(count * self._requests.latency[rows]) / np.cumsum(count)
-        return rows[means <= max(means[-1] - wait, means[0])]
+    def _mean(self, values: Floats | Bools, rows: Ints) -> float:
+        return float(np.average(values[rows], weights=self._requests.counts[rows]))
 
 
-def _rises(load: Floats, latency: Floats) -> bool:
-    """Return whether the correlation of the latency with the load is positive beyond chance."""
+def _rise(load: Floats, latency: Floats) -> float:
+    """Return by how much the mean latency exceeds that at the lowest load, on a fitted line; 0 within chance."""
     covariance = np.mean((load - load.mean()) * (latency - latency.mean()))
-    return bool(covariance * np.sqrt(len(load)) > MIN_DEVIATIONS * load.std() * latency.std())
+    if covariance * np.sqrt(len(load)) <= MIN_DEVIATIONS * load.std() * latency.std():
+        return 0.0
+    return float(covariance / load.var() * (load.mean() - load.min()))
