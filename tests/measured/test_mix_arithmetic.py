@@ -31,7 +31,7 @@ def test_a_kind_counts_up_to_the_load_at_which_the_others_waited():
 
 def test_a_costly_kind_counts_despite_a_short_wait():
     """They took 10 s on average, of which they waited 1 s."""
-    assert unqueued([(1, 2)], [(1, 6), (1, 8), (1, 11), (1, 15)]) == [6, 8, 11, 15]
+    assert unqueued([(1, 2), (2, 3)], [(1, 6), (1, 8), (1, 11), (1, 15)]) == [6, 8, 11, 15]
 
 
 def test_a_kind_that_queued_at_loads_that_no_other_met_is_left_out():
@@ -48,17 +48,17 @@ def test_a_kind_whose_latency_rises_with_the_load_is_left_out_although_the_other
     assert unqueued([(1, 1), (20, 1)], [(load, load) for load in range(1, 21)], needed=2000) == []
 
 
-@pytest.mark.parametrize("ends_in_sample", [True, False])
-def test_a_kind_that_queued_later_is_weighted_only_by_requests_that_ended_at_low_load(ends_in_sample):
+@pytest.mark.parametrize("is_settled", [True, False])
+def test_a_kind_that_queued_later_is_weighted_only_by_its_settled_requests(is_settled):
     """The sample has 1,000 usual requests and 20 of a kind that is half of the log."""
     kind, count = np.array([0, 1, 0, 1]), np.array([1000.0, 20, 1000, 1980])
     in_sample = np.arange(4) < 2
-    ends = in_sample & np.array([True, ends_in_sample, True, True])
-    requests = Requests(kind, count, np.array([1.0, 5, 50, 54]), kind >= 0, in_sample, ends)
+    settled = in_sample & np.array([True, is_settled, True, True])
+    requests = Requests(kind, count, np.array([1.0, 5, 50, 54]), kind >= 0, in_sample, settled)
     weights, is_left_out = mix_weights(requests, kind >= 0, lambda: np.array([0.0, 0, 50, 50]))
-    assert weights[1] / weights[0] == pytest.approx(50 if ends_in_sample else 1, rel=0.03)
+    assert weights[1] / weights[0] == pytest.approx(50 if is_settled else 1, rel=0.03)
     assert weights[2:].tolist() == [0, 0]
-    assert is_left_out.tolist() == [False, not ends_in_sample] * 2
+    assert is_left_out.tolist() == [False, not is_settled] * 2
 
 
 def test_a_kind_that_is_only_slower_by_its_wait_is_left_out():

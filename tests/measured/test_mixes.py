@@ -141,7 +141,7 @@ def on_shared_cores(times, work, cores):
 
 
 @pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
-@pytest.mark.parametrize(("other_rate", "sale_rate"), [(30, 75), (30, 270), (0, 120)])
+@pytest.mark.parametrize(("other_rate", "sale_rate"), [(30, 75), (30, 270), (0, 120), (0, 300)])
 @pytest.mark.parametrize("start", [150.4, 156.2, 164.8])
 def test_a_spike_on_shared_cores_is_not_in_the_idle_latency(start, other_rate, sale_rate, logged):
     rng = np.random.default_rng(0)
@@ -182,6 +182,13 @@ def test_a_short_quiet_stage_does_not_make_the_p99_of_a_mix_an_extrapolation(see
     log, _ = served(rng, 200, ("GET /home", 0.02, usual), ("GET /search", 0.15, searches))
     assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(log.law.quantile(0.99), rel=0.05)
     assert "leave out" not in fit_plan(logged(log)).to_toml()
+
+
+def test_in_whole_seconds_a_request_is_not_its_own_load():
+    """Otherwise the slowest requests of a quiet log would seem to have met the highest load."""
+    times = 5.0 * np.arange(200)
+    log = in_whole_seconds(Measurement(np.linspace(0.1, 2, 200), times))
+    assert not fit_plan(log).load._load_at_start().any()
 
 
 def test_in_an_access_log_paths_with_numbers_are_one_kind_and_refusals_another(tmp_path):

@@ -14,14 +14,16 @@ MIN_REQUESTS_OF_KIND = 10
 
 
 class Requests(NamedTuple):
-    """The rows of a log. `in_sample` marks those that are counted at its lowest load."""
+    """The rows of a log. `in_sample` marks those at its lowest load, and `is_settled` those not next to a rise."""
 
     kind: Ints
     counts: Floats
     latency: Floats
     ok: Bools
     in_sample: Bools
-    ends_in_sample: Bools
+    is_settled: Bools
+    start: Floats | None = None
+    """The number of the step in which a row started, if timestamps are rounded."""
 
 
 class Queue:
@@ -34,7 +36,7 @@ class Queue:
     def __init__(self, requests: Requests, load: Floats, is_known: Bools) -> None:
         self._requests = requests
         self._load = load
-        kind, count, latency, ok, in_sample, _ = requests
+        kind, count, latency, ok, in_sample, *_ = requests
         sample = count * (ok & in_sample)
         excess = latency - (np.bincount(kind, sample * latency) / np.bincount(kind, sample).clip(1))[kind]
         self._usual_latency = float(np.average(latency, weights=sample))
@@ -55,22 +57,23 @@ class Queue:
         """Return those rows of one kind that show its idle latency; none if it ran only in a queue.
 
         They are the rows up to the highest load without a wait beyond chance, or else the `needed` requests at the
-        lowest loads, or else those that began and ended in the sample.
+        lowest loads, or else the settled ones of the sample.
         """
         index, _ = pd.factorize(self._load[rows], sort=True)
         totals = np.cumsum(np.bincount(index, self._requests.counts[rows]))
         last = min(int(np.searchsorted(totals, needed)), len(totals) - 1)
         is_free = self._is_free(rows, index) & (np.bincount(index, ~self._is_seen[rows]) == 0)
-        latency, usual = self._requests.latency, self._usual_latency
+        latency = self._requests.latency
+        usual = self._usual_latency
         is_served = self._mean(self._requests.ok, rows) >= 1 - MAX_HEALTHY_FAILURES  # a full queue is level too
         for calmest in (rows[index <= np.flatnonzero(is_free).max(initial=last)], rows[index <= last]):
             mean = self._mean(latency, calmest)
             is_level = is_served and self._mean(latency, rows) <= MAX_LOAD_VARIATION * mean
             # A wait looks like work if it is short, or at a load that no other kind met.
             is_clear = self._is_seen[calmest].all() and not usual < mean < MIN_SLOWDOWN * usual
-            if (is_level or is_clear) and self._is_calm(calmest):
+            if (is_level or (is_clear and self._lasted(calmest))) and self._is_calm(calmest):
                 return calmest
-        sampled = rows[self._requests.in_sample[rows] & self._requests.ends_in_sample[rows]]
+        sampled = rows[self._requests.is_settled[rows]]
         is_enough = self._requests.counts[sampled].sum() >= MIN_REQUESTS_OF_KIND
         return sampled if is_enough and self._is_calm(sampled) else rows[:0]
 
@@ -90,6 +93,10 @@ class Queue:
         wait = max(wait, _rise(self._load[rows], self._requests.latency[rows]))
         added = self._mean(self._requests.latency, rows) - self._usual_latency
         return wait == 0 or added < MIN_SLOWDOWN * (added - wait)
+
+    def _lasted(self, rows: Ints) -> bool:
+        """Return whether some rows are more than the step in which a queue began, and its two neighbours."""
+        return self._requests.start is None or len(pd.unique(self._requests.start[rows])) > 3
 
     def _mean(self, values: Floats | Bools, rows: Ints) -> float:
         return float(np.average(values[rows], weights=self._requests.counts[rows]))

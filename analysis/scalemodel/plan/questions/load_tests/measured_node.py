@@ -376,7 +376,7 @@ class FittedNode(Shown):
 
     def _header_comments(self) -> list[str]:
         """Return the comment lines that open the plan file: what was measured, and what the user must still add."""
-        notes = dict.fromkeys(note for part in (self.load, *self.samples.values()) for note in part.notes)
+        notes = dict.fromkeys([*self.load.notes, *(note for sample in self.samples.values() for note in sample.notes)])
         lines = [*comment(f"from {self.load.counted}"), *(line for note in notes for line in comment(note))]
         lines += self._run_lines()
         lines += [line for text in self._missed_steps() for line in comment(text)]
