@@ -98,6 +98,18 @@ def test_a_pool_that_does_not_keep_up_in_a_simulation_gets_more_connections(rate
     assert plan.replace(**advised_change(answer)).evaluate().holds
 
 
+@pytest.mark.slow
+def test_a_rare_slow_call_does_not_hide_a_pool_that_does_not_keep_up():
+    """The p99 of 16 s is that of the slow call, so the backlog at the pool shows only after a minute."""
+    services = {
+        "app": {"nodes": 1, "capacity": 5_000, "latency": "5 ms", "pool": {"db": 80}},
+        "export": {"nodes": 1, "workers": 50_000, "latency": "10 s"},
+    }
+    request = {"rate": 3_300, "service": "app", "calls": ["db", {"to": "export", "share": 0.05}], "p99": "60 s"}
+    db = POSTGRESQL | {"latency": "20 ms", "max_connections": 500}
+    assert not plan_of(db=db, requests={"GET /": request}, services=services).evaluate().holds
+
+
 @pytest.mark.parametrize("app", [APP, APP | {"pool": 4}])
 def test_a_request_with_two_calls_to_a_store_that_is_down(app):
     system = plan_of(app | {"regions": 2, "nodes": 8, "calls": ["db.write"]}).system

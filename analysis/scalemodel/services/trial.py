@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Collection, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
 from typing import NamedTuple
@@ -140,7 +141,9 @@ def _simulated(run: _Run) -> Trial:
         with Stage("Confirming by simulation"):
             result = simulate_copies(SimulationTables(state), run.duration, MAX_JOBS, [SEED])
     except Overloaded:
-        return Trial(_growing_percentiles(state)) if failed_state is None else Trial({}, _root_cause(failed_state))
+        if failed_state is None:
+            return Trial(_growing_percentiles(state, run.duration))
+        return Trial({}, _root_cause(failed_state))
     results = {**result.requests, **result.lags}
     if failed_state is not None and any(_ends_in(own, name, state, failed_state) for name, own in results.items()):
         return Trial({}, _root_cause(failed_state))
@@ -155,14 +158,15 @@ def _percentiles(result: SimulatedSystem) -> dict[str, dict[str, Percentile]]:
     }
 
 
-def _growing_percentiles(state: NetworkState) -> dict[str, dict[str, Percentile]]:
-    """Return the latencies that grow in a run with so few calls that all of them can be in progress at once."""
+def _growing_percentiles(state: NetworkState, duration: float) -> dict[str, dict[str, Percentile]]:
+    """Return the latencies that grow in a run that had too many calls in progress. It is halved until they fit."""
     tables = SimulationTables(state)
-    try:
-        result = simulate_copies(tables, MAX_JOBS / 2 / tables.call_rate, MAX_JOBS, [SEED])
-    except Overloaded:  # by a huge batch
-        return {}
-    return {name: own for name, own in _percentiles(result).items() if own["p99"].grows}
+    while duration * tables.call_rate > MAX_JOBS / 2:  # only a huge batch can fill a shorter run
+        duration /= 2
+        with suppress(Overloaded):
+            result = simulate_copies(tables, duration, MAX_JOBS, [SEED])
+            return {name: own for name, own in _percentiles(result).items() if own["p99"].grows}
+    return {}
 
 
 def _ends_in(result: Simulated, name: str, usual_state: NetworkState, failed_state: NetworkState) -> bool:
