@@ -221,6 +221,42 @@ def test_a_direct_call_of_a_consumer_waits_in_its_region_but_a_message_does_not(
     assert min(state.response("call").quantile(0.99), simulated.percentile("call", 0.99)[1]) > 1.1
 
 
+ALSO_DIRECT = {"requests.page.calls": ["jobs", "worker"], "requests.page.rate": 10}
+FROM_EUROPE = {"requests.page.rate": 9, "workload.regions": {EU: 1}}
+FROM_THE_US = {"requests.page.rate": 9, "services.web.regions": 1}
+FEW_DIRECT = {"requests.page": USERS_PUBLISH, "requests.call": {"rate": 1, "service": "worker"}}
+
+
+@pytest.mark.parametrize(
+    ("keys", "lost", "utilisation"),
+    [
+        ({}, ("node",), 20 / 25),
+        ({"requests.page.rate": 6}, ("region",), 12 / 20),
+        (FROM_THE_US, (), 9 / 10),
+        (FROM_EUROPE, (), 9 / 10),
+        (FROM_THE_US | {"requests.page.calls": [{"to": "jobs", "times": 2}, {"to": "worker", "share": 0.5}]}, (), 0.75),
+        ({"requests.page": USERS_PUBLISH | {"users": 80, "calls": ["jobs", "worker"]}}, ("node",), 20 / 25),
+        (FEW_DIRECT | {"workload.regions": {US: 1}}, (), (150 / 8 + 1) / 30),
+    ],
+    ids=["node", "region", "first is full", "last is full", "unequal", "users", "users publish"],
+)
+def test_messages_go_to_the_regions_that_direct_calls_leave_free(keys, lost, utilisation):
+    """Each node handles 5 calls/s. All are equally busy, unless the direct calls alone make a region busier."""
+    system = with_competing_consumers(6, ALSO_DIRECT | keys)
+    tolerance = 0.15 if system.requests[0].users else 1e-6  # users also wait for their responses
+    assert SystemState(system, lost=lost).utilisation("worker") == pytest.approx(utilisation, rel=tolerance)
+    simulated = simulate(system, situation_of(system, down=lost), calls=1e5, progress=False).components
+    assert simulated.set_index("component").loc["worker", "utilisation"] == pytest.approx(utilisation, rel=0.1)
+
+
+def test_a_message_takes_a_free_worker_if_only_one_region_gets_direct_calls():
+    """The lag is that of six workers with one queue."""
+    keys = ALSO_DIRECT | FROM_THE_US | {"requests.page.calls": ["jobs", {"to": "worker", "share": 0.3}]}
+    keys |= {"requests.page.rate": 18}
+    lag = SystemState(with_competing_consumers(6, keys | {"services.worker.regions": 1})).lag("jobs").quantile(0.99)
+    assert SystemState(with_competing_consumers(6, keys)).lag("jobs").quantile(0.99) == pytest.approx(lag, rel=0.03)
+
+
 def test_the_consumers_of_separate_clusters_do_not_help_each_other():
     """Each region is M/M/1 with 5 of 10 messages/s."""
     system = with_competing_consumers(3, {"queues.jobs.span": "per_region", "services.worker.latency": "100 ms"})

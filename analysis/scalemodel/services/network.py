@@ -12,7 +12,7 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from itertools import combinations, islice
+from itertools import accumulate, combinations, compress, islice
 from typing import NamedTuple
 
 from .._base.mapping import FrozenMapping
@@ -21,6 +21,8 @@ from .components import Call, Level, Part, Request, Steps, System, Targets
 from .losses import nodes_left
 from .queue_rules import QueueRules
 from .regions import client_shares, nearest, region_count, regions_of
+from .traffic import arrivals
+from .users import without_waits
 
 SEPARATOR = "\x1f"
 """Stands between a name and the region of its copy. No component or request has such a name."""
@@ -78,9 +80,7 @@ class Network:
 
         A direct call waits in its own region, but a message takes a free worker in any.
         """
-        system = _with_competitors(
-            self.system, (name for name, part in self.system.parts.items() if not part._competitors)
-        )
+        system = _with_competitors(self.system, self.system.parts)
         return None if system is self.system else replace(self, system=system)
 
 
@@ -128,7 +128,7 @@ def networks(system: System, lost: tuple[Level, ...] = (), *, joins_routes: bool
         has_same_requests = requests == system.requests
         return [Network(system if has_same_requests else replace(system, requests=requests), nodes, lost, origins)]
     layouts = dict.fromkeys(_layout(system, lost, *placement) for placement in _placements(system, lost))
-    return [_Unfolding(system, layout).network(routes, lost) for layout in layouts]
+    return [_unfolded(system, layout, routes, lost) for layout in layouts]
 
 
 def _routes(system: System, *, joins_routes: bool) -> dict[str, Request]:
@@ -260,16 +260,57 @@ def _with_competitors(copies: System, names: Iterable[str]) -> System:
         for group in groups.values()
         if len(group) > 1
         for name in group
+        if copies.parts[name]._competitors != tuple(group)
     }
     return replace(copies, parts={**copies.parts, **competitors}) if competitors else copies
 
 
-class _Unfolding:
-    """The copies of a system's components at some sites."""
+def _unfolded(
+    system: System, layout: Mapping[str, tuple[_Site, ...]], routes: Mapping[str, Request], lost: tuple[Level, ...]
+) -> Network:
+    """Return the network of a layout. The direct calls of a consumer are known only once it has been built."""
+    network = _Unfolding(system, layout, {}).network(routes, lost)
+    weights = _message_weights(network)
+    return _Unfolding(system, layout, weights).network(routes, lost) if weights else network
 
-    def __init__(self, system: System, layout: Mapping[str, tuple[_Site, ...]]) -> None:
+
+def _message_weights(network: Network) -> dict[str, float]:
+    """Return for how many nodes each copy of a consumer takes messages, if it also gets direct calls.
+
+    Free workers take the messages, so these fill up the least busy regions until all that get any are equally busy.
+    """
+    if network.for_messages is None:
+        return {}
+    system = without_waits(network.system)
+    rates = {name: calls.rate for name, calls in arrivals(system, 1.0, network.nodes, {}).items()}
+    messages: dict[str, float] = defaultdict(float)
+    for name, queue in system.parts.items():
+        for share, delivery in system._deliveries(queue):
+            messages[delivery.to] += rates[name] * share * delivery.share * delivery.times
+    weights = {}
+    for group in {part._competitors for part in network.for_messages.system.parts.values()}:
+        if total := sum(messages[name] for name in group):
+            nodes = [network.nodes[name] for name in group]
+            shares = _levelling_shares(nodes, [(rates[name] - messages[name]) / total for name in group])
+            weights |= {name: round(share * sum(nodes), 9) for name, share in zip(group, shares, strict=True)}
+    return weights
+
+
+def _levelling_shares(nodes: Sequence[int], loads: Sequence[float]) -> list[float]:
+    """Return the shares of a further load of 1 that raise the regions with the least load per node to one level."""
+    regions = sorted(zip(nodes, loads, strict=True), key=lambda region: region[1] / region[0])
+    counts, totals = map(accumulate, zip(*regions, strict=True))
+    level = min((1 + total) / count for count, total in zip(counts, totals, strict=True))
+    return [max(level * count - load, 0.0) for count, load in zip(nodes, loads, strict=True)]
+
+
+class _Unfolding:
+    """The copies of a system's components at some sites, with any `_message_weights` of its consumers."""
+
+    def __init__(self, system: System, layout: Mapping[str, tuple[_Site, ...]], weights: Mapping[str, float]) -> None:
         self._system = system
         self._layout = layout
+        self._weights = weights
 
     def network(self, routes: Mapping[str, Request], lost: tuple[Level, ...]) -> Network:
         """Return the network with the copies of some requests."""
@@ -299,22 +340,23 @@ class _Unfolding:
         return [site for site in sites if is_only_cluster or self._end(queue.name, site.region) == cluster.region]
 
     def _readers(self, part: Part, own_site: _Site) -> list[Part]:
-        """Return the copy at a site, or one for each region that reads it. Their nodes share the messages evenly."""
+        """Return the copy at a site, or one for each region that reads it, with its share of the messages."""
         own_copy = self._part(part, own_site)
         sites = self._reading_sites(part, own_site) if _is_read_by_nodes(self._system, part) else []
         if part.consumer is None or not sites:
             return [own_copy]
         nodes = [max(site.nodes_left, 1) for site in sites]
-        weights = _dealt_to_nodes(own_copy.partitions, nodes) if own_copy.partitions else nodes
+        counts = _dealt_to_nodes(own_copy.partitions, nodes) if own_copy.partitions else nodes
+        names = [self._name(part.consumer.to, site.region) for site in sites]
+        weights = [self._weights.get(name, count) for name, count in zip(names, counts, strict=True)]
         copies = [
             replace(
                 own_copy,
                 name=f"{own_copy.name}{SEPARATOR}{site.region}" if index else own_copy.name,
                 consumer=self._call(part.consumer, self._end(part.name, site.region), site.region),
-                partitions=own_copy.partitions and weight,
+                partitions=own_copy.partitions and count,
             )
-            for index, (site, weight) in enumerate(zip(sites, weights, strict=True))
-            if weight
+            for index, (site, count) in enumerate(compress(zip(sites, counts, strict=True), weights))
         ]
         shares = (weight / sum(weights) for weight in weights if weight)
         readers = tuple((copy.name, share) for copy, share in zip(copies, shares, strict=True))

@@ -41,10 +41,18 @@ def without_waiting_users(system: System) -> System | None:
         return None
     if any(part.threads or part.scale or math.isfinite(part.timeout) for part in system.parts.values()):
         return None
-    requests = (
-        replace(request, rate=request.users / request.think_time, users=None) if request.users else request
-        for request in system.requests
-    )
+    return without_waits(system)
+
+
+def without_waits(system: System) -> System:
+    """Return the system with the rates that its users would have if they were answered at once."""
+
+    def with_rate(request: Request) -> Request:
+        users, think_time = users_at(request, 1.0)
+        start, end = request._user_range
+        return replace(request, rate=(end - start) * users / think_time, users=None)
+
+    requests = (with_rate(request) if request.users else request for request in system.requests)
     return replace(system, requests=tuple(requests))
 
 
