@@ -613,6 +613,14 @@ def test_the_headroom_of_users_is_found_although_a_higher_load_holds_threads_wit
     assert plan.evaluate().headroom > 0
 
 
+@pytest.mark.slow
+def test_users_whose_messages_saturate_their_callee_get_a_verdict():
+    """A simulation of 2,000 s gives a p99 of 1.6 s. One whose duration follows from a rate of 0 would never end."""
+    page = {"users": 8, "think_time": "0 s", "service": "web", "calls": ["jobs", "worker"], "p99": "4 s"}
+    plan = with_consumers(worker=SLOW_JOBS, queue=RABBITMQ).replace(**{"requests.page": page})
+    assert plan.evaluate().holds
+
+
 def test_the_users_of_all_regions_add_up():
     plan = users_plan(40, API, **in_regions(*REGIONS))
     assert SystemState(plan.system).requests["page"] == pytest.approx(40 / 0.031, rel=0.01)

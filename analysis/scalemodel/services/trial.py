@@ -15,6 +15,8 @@ from .network_state import NetworkState, ResponseTime
 from .simulated_run import Overloaded
 from .simulated_tables import SimulationTables
 from .simulation import PERCENTILES, SimulatedSystem, simulate_copies
+from .state import MIN_REQUEST_RATE
+from .users import users_in_region
 
 USUAL_CALLS = 1_000_000
 MAX_CALLS = 3_000_000
@@ -73,7 +75,12 @@ def has_retries(system: System) -> bool:
 def trial_of(state: NetworkState, subjects: Collection[str]) -> Trial:
     """Simulate a network for long enough to judge some requests and queues, as far as `MAX_CALLS` allows."""
     call_rate = math.fsum(calls.rate for calls in state.arrivals.values())
-    if not call_rate:
+    has_stuck_users = any(
+        request.users and state.requests[request.name] <= MIN_REQUEST_RATE * state.load
+        for request in state.system.requests
+        if users_in_region(request, state.load)
+    )
+    if not call_rate or has_stuck_users:  # the calls per second of a simulation would be unknown
         return Trial({})
     max_seconds = MAX_CALLS / call_rate
     needed_seconds = {name: _seconds_needed(state, name) for name in subjects}
