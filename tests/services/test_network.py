@@ -235,10 +235,11 @@ FEW_DIRECT = {"requests.page": USERS_PUBLISH, "requests.call": {"rate": 1, "serv
         (FROM_THE_US, (), 9 / 10),
         (FROM_EUROPE, (), 9 / 10),
         (FROM_THE_US | {"requests.page.calls": [{"to": "jobs", "times": 2}, {"to": "worker", "share": 0.5}]}, (), 0.75),
+        ({"queues.jobs.consumer": {"to": "worker", "share": 0.8}}, ("node",), 18 / 25),
         ({"requests.page": USERS_PUBLISH | {"users": 80, "calls": ["jobs", "worker"]}}, ("node",), 20 / 25),
         (FEW_DIRECT | {"workload.regions": {US: 1}}, (), (150 / 8 + 1) / 30),
     ],
-    ids=["node", "region", "first is full", "last is full", "unequal", "users", "users publish"],
+    ids=["node", "region", "first is full", "last is full", "unequal", "filtered", "users", "users publish"],
 )
 def test_messages_go_to_the_regions_that_direct_calls_leave_free(keys, lost, utilisation):
     """Each node handles 5 calls/s. All are equally busy, unless the direct calls alone make a region busier."""

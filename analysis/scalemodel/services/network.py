@@ -287,7 +287,7 @@ def _message_weights(network: Network) -> dict[str, float]:
     for name, queue in system.parts.items():
         for share, delivery in system._deliveries(queue):
             messages[delivery.to] += rates[name] * share * delivery.share * delivery.times
-    weights = {}
+    weights: dict[str, float] = {}
     for group in {part._competitors for part in network.for_messages.system.parts.values()}:
         if total := sum(messages[name] for name in group):
             nodes = [network.nodes[name] for name in group]
