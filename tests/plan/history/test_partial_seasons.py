@@ -283,3 +283,13 @@ def test_monthly_rows_can_end_with_a_season():
     trend = Trend(History(months.to_numpy("datetime64[D]").astype(np.int64), peaks, peaks, 31 * 86_400.0, peaks[-1]))
     paths = trend.paths(trend.history.first_month_ahead, 12).peak
     assert np.median(paths, axis=0) == pytest.approx([1000] * 11 + [2000], rel=0.05)
+
+
+def test_a_season_in_rows_at_the_end_of_each_month_is_no_shift():
+    dates = pd.date_range("2025-03-01", "2026-10-31")
+    rows = pd.Series(1000 * 2.0 ** between(dates, "10-01", "11-30"), dates).resample("ME").max()
+    peaks = rows.to_numpy()
+    trend = Trend(History(rows.index.to_numpy("datetime64[D]").astype(np.int64), peaks, peaks, 31 * 86_400.0, 1000.0))
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert not trend.shifts
+    assert np.median(paths, axis=0) == pytest.approx([2000] + [1000] * 10 + [2000], rel=0.05)
