@@ -50,6 +50,16 @@ def test_a_december_that_was_seen_once_is_expected_and_named():
     assert forecast.to_frame()["peak_p50"][0] == pytest.approx(6331, rel=0.05)
     for answer in (forecast, plan.evaluate()):
         assert "higher in December 2025, which is expected every year" in " ".join(str(answer).split())
+        assert "in any month" not in " ".join(str(answer).split())
+
+
+def test_the_answer_says_that_a_single_sale_counts_in_any_month():
+    def factor(days):
+        return np.where((days >= "2025-10-08") & (days <= "2025-10-17"), 2.5, 1)
+
+    plan = cluster(history("2025-03-01", "2026-05-31", factor))
+    for answer in (plan.forecast(), plan.evaluate()):
+        assert "Until a sale has returned, orders allow for it in any month." in " ".join(str(answer).split())
 
 
 @pytest.mark.parametrize(
