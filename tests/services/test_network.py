@@ -250,6 +250,18 @@ def test_messages_go_to_the_regions_that_direct_calls_leave_free(keys, lost, uti
     assert simulated.set_index("component").loc["worker", "utilisation"] == pytest.approx(utilisation, rel=0.1)
 
 
+@pytest.mark.parametrize("calls", [None, ["worker"]], ids=["direct", "through a service"])
+def test_a_few_users_without_a_think_time_do_not_drive_the_messages_out_of_their_regions(calls):
+    """Three users keep 3 of the 32 workers busy, and the messages 20."""
+    users = {"users": 3, "think_time": "0 s"} | ({"service": "web", "calls": calls} if calls else {"service": "worker"})
+    system = with_competing_consumers(
+        4, {"services.worker.workers": 8, "requests.page.rate": 100, "requests.call": users}
+    )
+    assert 20 / 32 < SystemState(system).utilisation("worker") < 24 / 32
+    simulated = simulate(system, calls=1e5, progress=False).components
+    assert simulated.set_index("component").loc["worker", "utilisation"] == pytest.approx(23 / 32, rel=0.05)
+
+
 def test_a_message_takes_a_free_worker_if_only_one_region_gets_direct_calls():
     """The lag is that of six workers with one queue."""
     keys = ALSO_DIRECT | FROM_THE_US | {"requests.page.calls": ["jobs", {"to": "worker", "share": 0.3}]}

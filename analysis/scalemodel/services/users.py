@@ -41,17 +41,30 @@ def without_waiting_users(system: System) -> System | None:
         return None
     if any(part.threads or part.scale or math.isfinite(part.timeout) for part in system.parts.values()):
         return None
-    return without_waits(system)
+    requests = (
+        replace(request, rate=request.users / request.think_time, users=None) if request.users else request
+        for request in system.requests
+    )
+    return replace(system, requests=tuple(requests))
 
 
 def without_waits(system: System) -> System:
-    """Return the system with the rates that its users would have if they were answered at once."""
+    """Return the system with the rates that its users would have if no call waited for a worker."""
+    seconds: dict[str, float] = {}
+
+    def seconds_of(part: Part, steps: Steps) -> float:
+        return miss_ratio(part) * sum(
+            max((call.share * (call._trip + seconds[call.to]) for call in step), default=0.0) for step in steps
+        )
 
     def with_rate(request: Request) -> Request:
         users, think_time = users_at(request, 1.0)
         start, end = request._user_range
-        return replace(request, rate=(end - start) * users / think_time, users=None)
+        response = request._trip + seconds[request.service] + seconds_of(system.parts[request.service], request.calls)
+        return replace(request, rate=(end - start) * users / (think_time + response), users=None)
 
+    for part in (system.parts[name] for name in reversed(system.order)):
+        seconds[part.name] = part.latency.mean() + seconds_of(part, part.calls)
     requests = (with_rate(request) if request.users else request for request in system.requests)
     return replace(system, requests=tuple(requests))
 
