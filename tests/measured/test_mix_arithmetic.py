@@ -31,7 +31,7 @@ def test_a_kind_counts_up_to_the_load_at_which_the_others_waited():
 
 def test_a_costly_kind_counts_despite_a_short_wait():
     """They took 10 s on average, of which they waited 1 s."""
-    assert unqueued([(1, 2), (2, 3)], [(1, 6), (1, 8), (1, 11), (1, 15)]) == [6, 8, 11, 15]
+    assert unqueued([(1, 2)], [(1, 6), (1, 8), (1, 11), (1, 15)]) == [6, 8, 11, 15]
 
 
 def test_a_kind_that_queued_at_loads_that_no_other_met_is_left_out():
@@ -59,6 +59,22 @@ def test_a_kind_that_queued_later_is_weighted_only_by_its_settled_requests(is_se
     assert weights[1] / weights[0] == pytest.approx(50 if is_settled else 1, rel=0.03)
     assert weights[2:].tolist() == [0, 0]
     assert is_left_out.tolist() == [False, not is_settled] * 2
+
+
+@pytest.mark.parametrize(("steps", "is_used"), [(3, False), (4, True)])
+def test_with_rounded_timestamps_the_steps_around_the_start_of_a_queue_are_not_enough(steps, is_used):
+    load, latency = np.array([(0, 0.9), (0, 1.1), (1, 1), (2, 9), *[(1, 3)] * steps, (2, 11)], dtype=float).T
+    rows = np.arange(len(load))
+    kind = (rows >= 4).astype(int)
+    requests = Requests(kind, np.full(len(load), 100.0), latency, rows >= 0, rows < 2, rows < 2, rows.astype(float))
+    assert len(Queue(requests, load, kind == 0).unqueued(rows[4:], 100)) == steps * is_used
+
+
+@pytest.mark.parametrize(("failures", "is_used"), [(4, True), (6, False)])
+def test_a_level_latency_counts_only_with_few_failures(failures, is_used):
+    kind, count = np.array([0, 0, 1, 1]), np.array([100.0, 100, 100 - failures, failures])
+    requests = Requests(kind, count, np.array([0.9, 1.1, 5, 5]), np.arange(4) < 3, kind == 0, kind == 0)
+    assert len(Queue(requests, 9.0 * kind, kind == 0).unqueued(np.array([2, 3]), 100)) == 2 * is_used
 
 
 def test_a_kind_that_is_only_slower_by_its_wait_is_left_out():

@@ -127,6 +127,31 @@ def test_slow_requests_that_only_an_overload_has_are_left_out_and_named(seed):
     assert "the latencies leave out 14% of the requests, such as 'GET /search'" in fitted.to_toml()
 
 
+@pytest.mark.parametrize(("sales", "is_named"), [(80, False), (100, True)])
+def test_requests_that_are_left_out_are_named_if_they_can_decide_the_p99(sales, is_named):
+    is_sale = np.arange(9000) < sales
+    log = Measurement(np.full(9000, 0.04), np.arange(9000) / 30, label=np.where(is_sale, "GET /sale", "GET /home"))
+    assert bool(fit_plan(log).load._left_out_notes(is_sale, np.full(9000, True))) == is_named
+
+
+@pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
+@pytest.mark.parametrize("seed", range(4))
+def test_the_wait_of_constant_users_with_their_own_label_is_no_idle_latency(seed, logged):
+    """After a quiet stage, 50 users share four workers, so each request waits for most of its 0.5 s."""
+    rng = np.random.default_rng(seed)
+    times = arrivals(rng, (200, 20)).tolist()
+    latencies, usual = (0.04 * rng.gamma(6, 1 / 6, len(times))).tolist(), len(times)
+    due, free = [200.5 + user / 100 for user in range(50)], [0.0] * 4
+    while (time := due[0]) < 260:
+        end = max(time, free[0]) + 0.04 * rng.gamma(6, 1 / 6)
+        heapq.heapreplace(free, end)
+        heapq.heapreplace(due, end)
+        times.append(time)
+        latencies.append(end - time)
+    log = Measurement(latencies, times, label=np.where(np.arange(len(times)) < usual, "GET /home", "GET /sale"))
+    assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(0.087, rel=0.1)
+
+
 def on_shared_cores(times, work, cores):
     """Return the latencies of requests that all run at once."""
     running, latencies, now, progress = [], np.zeros(len(times)), 0.0, 0.0

@@ -88,9 +88,10 @@ class Queue:
 
     def _is_calm(self, rows: Ints) -> bool:
         """Return whether some rows had no wait, or a short one beside the time that they add to the usual latency."""
+        if _rises(self._load[rows], self._requests.latency[rows]):
+            return False
         index, _ = pd.factorize(self._load[rows], sort=True)
         wait = 0 if self._is_free(rows, index)[-1] else self._mean(self._wait, rows)
-        wait = max(wait, _rise(self._load[rows], self._requests.latency[rows]))
         added = self._mean(self._requests.latency, rows) - self._usual_latency
         return wait == 0 or added < MIN_SLOWDOWN * (added - wait)
 
@@ -102,9 +103,7 @@ class Queue:
         return float(np.average(values[rows], weights=self._requests.counts[rows]))
 
 
-def _rise(load: Floats, latency: Floats) -> float:
-    """Return by how much the mean latency exceeds that at the lowest load, on a fitted line; 0 within chance."""
+def _rises(load: Floats, latency: Floats) -> bool:
+    """Return whether the correlation of the latency with the load is positive beyond chance."""
     covariance = np.mean((load - load.mean()) * (latency - latency.mean()))
-    if covariance * np.sqrt(len(load)) <= MIN_DEVIATIONS * load.std() * latency.std():
-        return 0.0
-    return float(covariance / load.var() * (load.mean() - load.min()))
+    return bool(covariance * np.sqrt(len(load)) > MIN_DEVIATIONS * load.std() * latency.std())
