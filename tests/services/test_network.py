@@ -262,6 +262,18 @@ def test_a_few_users_without_a_think_time_do_not_drive_the_messages_out_of_their
     assert simulated.set_index("component").loc["worker", "utilisation"] == pytest.approx(23 / 32, rel=0.05)
 
 
+@pytest.mark.parametrize(
+    ("keys", "callee", "rate"),
+    [({}, "worker", 3 / 0.2), (CALLS_API, "api", 3 / 0.1)],
+    ids=["the consumer", "its callee"],
+)
+def test_users_keep_their_rate_beside_the_messages_of_another_request(keys, callee, rate):
+    """Three users without a think time find a free worker, so each gets one response per latency."""
+    users = {"users": 3, "think_time": "0 s", "service": callee}
+    system = with_competing_consumers(6, keys | {"services.worker.workers": 8, "requests.call": users})
+    assert SystemState(system).requests["call"] == pytest.approx(rate, rel=0.02)
+
+
 def test_a_message_takes_a_free_worker_if_only_one_region_gets_direct_calls():
     """The lag is that of six workers with one queue."""
     keys = ALSO_DIRECT | FROM_THE_US | {"requests.page.calls": ["jobs", {"to": "worker", "share": 0.3}]}

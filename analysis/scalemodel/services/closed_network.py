@@ -140,7 +140,10 @@ class ClosedResponseTimes(ResponseTimes):
         for name, part in self.system.parts.items():
             if (name, "worker") in self._mean_times:
                 groups, groups_per_queue = self._independent_groups(part)
-                work = self.occupied(part).mean
+                if self._is_blocking(part):  # its handling time depends on the queues that are being computed
+                    work = part.latency.mean() + self._mean_times[name, "below"]
+                else:
+                    work = self.occupied(part).mean
                 seconds = self._mean_times[name, "worker"] - work + work / (self.groups(part)[1] * groups_per_queue)
                 queues[name] = groups, self._callers.calls[name] * seconds / groups
         return queues

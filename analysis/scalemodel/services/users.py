@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._base.arrays import Floats
+from .._base.arrays import Bools, Floats
 from .burstiness import callers_first
-from .components import Part, Request, Steps, System
+from .components import Call, Part, Request, Steps, System
 from .losses import call_copies
 from .traffic import miss_ratio
 
@@ -97,7 +97,6 @@ class Callers:
         self.holding: dict[str, dict[str, float]] = {name: defaultdict(float) for name in system.parts}
         self._system = system
         self._nodes = nodes
-        unlimited = np.full(len(rates), math.inf)
         for name in callers_first(system):
             part = system.parts[name]
             miss_share = miss_ratio(system.parts[name], name in cold)
@@ -112,7 +111,7 @@ class Callers:
                 self.holding[name] = {name: float(self.calls[name].sum())}
             self._add_steps(part, part.calls, miss_share * self.calls[name], self.max_concurrent[name])
             for share, delivery in system._deliveries(part):
-                self._add_steps(part, ((delivery,),), share * self.calls[name], unlimited)
+                self._add_messages(delivery, share * self.calls[name], self.max_concurrent[name] > 0)
             if part._has_fills:
                 self.calls[name] = self.calls[name] * (1 + miss_share)
 
@@ -134,6 +133,11 @@ class Callers:
                 max_concurrent * times,
                 {} if np.isinf(max_concurrent).all() else thread_shares,
             )
+
+    def _add_messages(self, delivery: Call, calls: Floats, publishes: Bools) -> None:
+        """Add the messages of some request types. Nobody waits for them, so any number can be present."""
+        times = call_copies(delivery, self._system.parts[delivery.to], self._nodes[delivery.to])
+        self._add(delivery.to, calls * delivery.share * times, np.where(publishes, math.inf, 0.0), {})
 
     def _add(self, name: str, calls: Floats, max_concurrent: Floats, thread_shares: Mapping[str, float]) -> None:
         self.calls[name] = self.calls[name] + calls
