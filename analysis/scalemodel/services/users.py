@@ -111,7 +111,10 @@ class Callers:
                 self.holding[name] = {name: float(self.calls[name].sum())}
             self._add_steps(part, part.calls, miss_share * self.calls[name], self.max_concurrent[name])
             for share, delivery in system._deliveries(part):
-                self._add_messages(delivery, share * self.calls[name], self.max_concurrent[name] > 0)
+                # The queues of users share threads among nodes, which would hide the wait in a partition.
+                has_tied_threads = bool(part.partitions and system.parts[delivery.to].threads)
+                is_open = (self.max_concurrent[name] > 0) | has_tied_threads
+                self._add_messages(delivery, share * self.calls[name], is_open)
             if part._has_fills:
                 self.calls[name] = self.calls[name] * (1 + miss_share)
 
@@ -134,10 +137,10 @@ class Callers:
                 {} if np.isinf(max_concurrent).all() else thread_shares,
             )
 
-    def _add_messages(self, delivery: Call, calls: Floats, publishes: Bools) -> None:
+    def _add_messages(self, delivery: Call, calls: Floats, is_open: Bools) -> None:
         """Add the messages of some request types. Nobody waits for them, so any number can be present."""
         times = call_copies(delivery, self._system.parts[delivery.to], self._nodes[delivery.to])
-        self._add(delivery.to, calls * delivery.share * times, np.where(publishes, math.inf, 0.0), {})
+        self._add(delivery.to, calls * delivery.share * times, np.where(is_open, math.inf, 0.0), {})
 
     def _add(self, name: str, calls: Floats, max_concurrent: Floats, thread_shares: Mapping[str, float]) -> None:
         self.calls[name] = self.calls[name] + calls
