@@ -63,15 +63,14 @@ def edits_only_evidence(inputs: Sequence[ChangedValue], old: Version, new: Versi
     does a first `memory`, which can be less than the observed nodes had.
     """
 
-    def is_entered(name: str) -> bool:
-        key = evidence_key(name, new)
-        is_deleted = name in old.inputs and name not in new.inputs
-        return bool(key) and not key.endswith("read_fraction") and not is_deleted
+    def is_entered(changed: ChangedValue) -> bool:
+        key = evidence_key(changed.name, new)
+        return bool(key) and not key.endswith("read_fraction") and not changed.is_deleted
 
     def is_stated(name: str) -> bool:
         return _states_a_guess(name, old) and not name.endswith(".memory")
 
-    return all(is_entered(changed.name) or is_stated(changed.name) for changed in inputs)
+    return all(is_entered(changed) or is_stated(changed.name) for changed in inputs)
 
 
 def _changes_design(inputs: Sequence[ChangedValue], old: Version, new: Version) -> bool:

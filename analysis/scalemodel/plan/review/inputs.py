@@ -25,7 +25,7 @@ def changed_inputs(old: Mapping[str, KeyValue], new: Mapping[str, KeyValue]) -> 
     new = _in_long_form(new, old)
     changed_values = differences(old, new)
     for key, (before, after) in changed_values.items():
-        yield ChangedValue(key, value_text(before), value_text(after))
+        yield ChangedValue(key, value_text(before), value_text(after), is_deleted=key not in new)
     for key in (key for key in new if key in old and key not in changed_values):
         if key.removesuffix(".file").endswith(".trace"):
             yield from _changed_logs(key, old[key].value, new[key].value)
