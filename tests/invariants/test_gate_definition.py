@@ -24,6 +24,7 @@ SEEDS = {
     "too high a cost beside a deleted key": 605376,
     "new history beside a deleted reading": 511981,
     "deleted limit that has a default": 1441,
+    "reading deleted from the file of a store": 1867,
 }
 
 

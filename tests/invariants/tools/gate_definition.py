@@ -164,7 +164,9 @@ def right_statuses(pair):
             return {1}
     true, written = pair.versions[:2]
     edits_only_evidence = all(is_evidence(key, edit) for key in edited_keys(edit))
-    if 1 + written.headroom > 1.05 * (1 + true.headroom) and not edits_only_evidence:
+    deleted_keys = edit.base.keys() - edit.keys.keys()
+    deletes_measurement = any(key.endswith(f"observed.{name}") for key in deleted_keys for name in MEASUREMENTS)
+    if 1 + written.headroom > 1.05 * (1 + true.headroom) and (deletes_measurement or not edits_only_evidence):
         return {0, 1} if edit.deleted_key else {1}
     unnamed = [key for key, name in edit.context().items() if name not in edit.keys]
     unnamed += [edit.deleted_key] if edit.deleted_key else []

@@ -4,7 +4,7 @@ import re
 
 import pytest
 from click.testing import CliRunner
-from repositories import PLAN, check, review, start_repository
+from repositories import PLAN, check, commit, review, start_repository
 
 from scalemodel.cli import main
 
@@ -164,10 +164,44 @@ def test_a_replaced_measurement_no_longer_applies(tmp_path, new):
     assert against(tmp_path, old, new).exit_code == 0
 
 
-def test_a_harmless_deletion_is_a_warning(tmp_path):
-    result = against(tmp_path, observed(UNMEASURED, 'cpu = "25%"'), UNMEASURED, "--output-format", "github")
+@pytest.mark.parametrize("text", [UNMEASURED, INLINE_STORE], ids=["cluster", "in a system"])
+def test_a_deletion_that_would_let_the_next_change_miss_a_target_fails(tmp_path, text):
+    """Six nodes were 25% busy, so these three are 50% busy, and 75% with half as much load again."""
+    measured = observed(text, 'cpu = "25%"')
+    grown = text.replace("3000", "4500")
+    assert against(tmp_path, measured, observed(grown, 'cpu = "25%"')).exit_code == 1
+    assert against(tmp_path, text, grown).exit_code == 0
+    result = against(tmp_path, measured, text)
+    assert result.exit_code == 1
+    assert re.search("instead of 40%, which misleads.*--allow-weaker-targets", " ".join(result.stdout.split()))
+
+
+@pytest.mark.parametrize(("cpu", "holds"), [("25%", True), ("50%", False)])
+def test_a_measurement_that_is_deleted_from_the_file_of_a_store_counts_too(tmp_path, monkeypatch, cpu, holds):
+    start_repository(tmp_path, monkeypatch, CALLER + 'stores.db = "db.toml"')
+    store = PLAN.with_name("db.toml")
+    commit({store: observed(UNMEASURED, f'cpu = "{cpu}"')})
+    store.write_text(UNMEASURED, "utf-8")
+    assert not review()["passed"]
+    assert review("--allow-weaker-targets")["passed"] == holds
+    store.write_text(observed(UNMEASURED, 'cpu = "10%"'), "utf-8")
+    assert review()["passed"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "options"),
+    [('cpu = "25%"', "", ["--allow-weaker-targets"]), ('cpu = "25%", network = "10 MB/s"', 'cpu = "25%"', [])],
+    ids=["intended", "far from its limit"],
+)
+def test_a_harmless_deletion_is_a_warning(tmp_path, old, new, options):
+    texts = observed(UNMEASURED, old), observed(UNMEASURED, new)
+    result = against(tmp_path, *texts, *options, "--output-format", "github")
     assert result.exit_code == 0
-    assert re.search(r"^::warning.*deletes observed\.cpu", result.stdout, re.MULTILINE)
+    assert re.search(r"^::warning.*deletes observed\.(cpu|network)", result.stdout, re.MULTILINE)
+
+
+def test_an_intended_deletion_does_not_excuse_a_plan_that_fails_with_the_measurement(tmp_path):
+    assert against(tmp_path, observed(UNMEASURED, 'cpu = "50%"'), UNMEASURED, "--allow-weaker-targets").exit_code == 1
 
 
 def test_a_percent_sign_in_a_warning_is_escaped(tmp_path):
