@@ -14,6 +14,7 @@ from scalemodel.services import Call, Part, Request, System, simulate
 from scalemodel.services.call_mix import with_mixed_latencies
 from scalemodel.services.components import ServerConnections
 from scalemodel.services.state import SystemState
+from scalemodel.services.trial import trial_of
 from scalemodel.stores.connection_limits import Pools
 
 APP = {"nodes": 5, "capacity": 100, "latency": "20 ms"}
@@ -108,6 +109,42 @@ def test_a_rare_slow_call_does_not_hide_a_pool_that_does_not_keep_up():
     request = {"rate": 3_300, "service": "app", "calls": ["db", {"to": "export", "share": 0.05}], "p99": "60 s"}
     db = POSTGRESQL | {"latency": "20 ms", "max_connections": 500}
     assert not plan_of(db=db, requests={"GET /": request}, services=services).evaluate().holds
+
+
+def behind_a_slow_call(rate, seconds, app, **db):
+    """Return a plan whose p99 is that of a call which 5% of the requests make."""
+    services = {
+        "app": {"nodes": 1, "capacity": 5_000, "latency": "5 ms"} | app,
+        "export": {"nodes": 1, "workers": 50_000, "latency": f"{seconds} s"},
+    }
+    request = {"service": "app", "calls": ["db", {"to": "export", "share": 0.05}], "p99": f"{4 * seconds} s"} | rate
+    db = POSTGRESQL | {"latency": "20 ms", "max_connections": 500} | db
+    return plan_of(db=db, requests={"GET /": request}, services=services)
+
+
+@pytest.mark.parametrize("seconds", [pytest.param(30, marks=pytest.mark.slow), 300])
+def test_a_backlog_that_stays_below_the_p99_for_long_is_a_collapse(seconds):
+    """At 19% of its capacity, the store takes 20 ms x (1 + 0.5 x 0.19 / 0.81), so 950 calls/s need 21.2 connections."""
+    answer = behind_a_slow_call({"rate": 950}, seconds, {"pool": {"db": 20}}).evaluate()
+    assert "does not keep up" in answer._finding
+    assert 0.9 * 901 < 950 * (1 + answer.headroom) <= 901  # the rate that needs 20 connections
+    assert advised_change(answer)["services.app.pool"] >= 22
+
+
+@pytest.mark.parametrize(
+    ("rate", "app", "db", "collapsed"),
+    [
+        ({"rate": 950}, {}, {"pooler": {"nodes": 1, "pool": 20}}, "db"),
+        ({"rate": 950}, {"pool": {"db": 22}}, {}, ""),
+        ({"rate": 880}, {"pool": {"db": 20}}, {}, ""),
+        ({"rate": 199.7}, {"pool": {"db": 4}}, {"capacity": 200, "latency": {"read": "20 ms", "contention": 0}}, ""),
+        ({"users": 20_000, "think_time": "1 s"}, {"pool": {"db": 20}}, {}, ""),
+    ],
+    ids=["a pooler", "enough connections", "a lower rate", "a pool that prevents the store's waits", "users wait"],
+)
+def test_a_pool_collapses_only_if_its_calls_need_more_connections(rate, app, db, collapsed):
+    [state] = SystemState(behind_a_slow_call(rate, 300, app, **db).system).placements
+    assert trial_of(state, ["GET /"]).collapsed == collapsed
 
 
 @pytest.mark.parametrize("app", [APP, APP | {"pool": 4}])

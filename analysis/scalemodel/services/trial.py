@@ -9,13 +9,16 @@ from typing import NamedTuple
 
 from .._base.progress import Stage
 from ..capacity.simulated import Simulated
-from .burstiness import callers_first
-from .components import FULL, System, Targets
+from .burstiness import callers_first, scv_of
+from .call_mix import ConnectedRules
+from .components import FULL, Call, System, Targets
 from .network_state import NetworkState, ResponseTime
+from .pools import PoolLoad
 from .simulated_run import Overloaded
 from .simulated_tables import SimulationTables
 from .simulation import PERCENTILES, SimulatedSystem, simulate_copies
 from .state import MIN_REQUEST_RATE
+from .store_calls import store_latency
 from .users import users_in_region
 
 USUAL_CALLS = 1_000_000
@@ -57,7 +60,7 @@ class Trial(NamedTuple):
     percentiles : mapping of str to (mapping of str to Percentile)
         By request or queue, and by a name such as "p99". Those with too few responses are left out.
     collapsed : str
-        The component that retries keep overloaded at the end; empty if there is none.
+        The component whose pool does not keep up, or that retries keep overloaded at the end; empty if there is none.
     is_too_short : bool
         Whether a collapse is possible, but the trial would need too many calls to show it.
     """
@@ -83,6 +86,8 @@ def trial_of(state: NetworkState, subjects: Collection[str]) -> Trial:
     if not call_rate or has_stuck_users:  # the calls per second of a simulation would be unknown
         return Trial({})
     max_seconds = MAX_CALLS / call_rate
+    if owner := _owner_of_overloaded_pool(state, call_rate):
+        return Trial({}, owner)
     needed_seconds = {name: _seconds_needed(state, name) for name in subjects}
     feasible_seconds = {name: seconds for name, seconds in needed_seconds.items() if seconds <= max_seconds}
     durations = [USUAL_CALLS / call_rate, *feasible_seconds.values()]
@@ -96,6 +101,45 @@ def trial_of(state: NetworkState, subjects: Collection[str]) -> Trial:
     trial = _simulated(_Run(state, max(durations)))
     percentiles = {name: own for name, own in trial.percentiles.items() if name in feasible_seconds}
     return Trial(percentiles, trial.collapsed, is_too_short)
+
+
+def _owner_of_overloaded_pool(state: NetworkState, call_rate: float) -> str:
+    """Return a component whose calls need more connections than its pool has, beyond chance; empty if there is none.
+
+    A slower call can hide the backlog from a percentile for hours. The busy share shows it in a short run, because
+    a run also finishes the calls that wait at its end.
+    """
+    loads = [load for load in state.response_times.pools.values() if _can_overflow(state, load)]
+    if not loads:
+        return ""
+    duration = MAX_JOBS / 2 / call_rate
+    try:
+        result = simulate_copies(SimulationTables(state), duration, MAX_JOBS, [SEED])
+    except Overloaded:  # by a huge batch
+        return ""
+    shares = dict(zip(result._columns["component"], result._columns["pool"], strict=True))
+    for load in loads:
+        standard_error = math.sqrt((1 + scv_of(load.holding_time)) / (load.rate * duration))
+        if shares[load.owner] > 1 + 2 * standard_error:
+            return load.owner
+    return ""
+
+
+def _can_overflow(state: NetworkState, load: PoolLoad) -> bool:
+    """Return whether a pool is too small for the latency that its store has under load.
+
+    That latency includes waits that the pool may prevent, so it is an upper bound. Users slow down with their calls.
+    """
+    store = state.system.parts[load.store]
+    if not isinstance(store.rules, ConnectedRules) or state.open_share(store.name) < 1:
+        return False
+    lost = state.network.lost
+    delays = [
+        latency.mean() - idle.mean()
+        for write, idle in zip((False, True), store.rules.idle_latencies(lost), strict=True)
+        if (latency := store_latency(store, state.arrivals[store.name], lost, Call(store.name, write=write)))
+    ]
+    return load.busy + load.rate * max(delays, default=0.0) >= FULL * load.pools.total
 
 
 def _modelled(state: NetworkState, name: str) -> ResponseTime:
