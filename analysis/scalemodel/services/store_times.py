@@ -23,6 +23,7 @@ RARE_WAIT_SHARE = 1e-3
 
 _TIMES = np.geomspace(1e-4, 1e5, 1000)  # as multiples of the mean latency
 _COARSE_STEP = 32
+"""The coarse pass tries one in this many times. Near the square root of their number, both passes are shortest."""
 
 
 class TimeMap(NamedTuple):
