@@ -29,9 +29,10 @@ def test_a_kind_counts_up_to_the_load_at_which_the_others_waited():
     assert unqueued([(1, 1), (2, 1), (3, 4), (4, 6)], [(1, 5), (2, 9), (3, 8)]) == [5, 9]
 
 
-def test_a_costly_kind_counts_despite_a_short_wait():
+@pytest.mark.parametrize("usual", [[(1, 2)], [(1, 2), (2, 3)]])
+def test_a_costly_kind_counts_despite_a_short_wait(usual):
     """They took 10 s on average, of which they waited 1 s."""
-    assert unqueued([(1, 2)], [(1, 6), (1, 8), (1, 11), (1, 15)]) == [6, 8, 11, 15]
+    assert unqueued(usual, [(1, 6), (1, 8), (1, 11), (1, 15)]) == [6, 8, 11, 15]
 
 
 def test_a_kind_that_queued_at_loads_that_no_other_met_is_left_out():
@@ -46,6 +47,10 @@ def test_a_kind_that_queued_and_is_never_much_slower_than_the_sample_is_left_out
 
 def test_a_kind_whose_latency_rises_with_the_load_is_left_out_although_the_others_did_not_wait():
     assert unqueued([(1, 1), (20, 1)], [(load, load) for load in range(1, 21)], needed=2000) == []
+
+
+def test_a_kind_whose_latency_falls_with_the_load_had_no_queue():
+    assert len(unqueued([(1, 1), (20, 1)], [(load, 30 - load) for load in range(1, 21)], needed=2000)) == 20
 
 
 @pytest.mark.parametrize("is_settled", [True, False])

@@ -62,6 +62,17 @@ def test_the_answer_says_that_a_single_sale_counts_in_any_month():
         assert "Until a sale has returned, orders allow for it in any month." in " ".join(str(answer).split())
 
 
+def test_a_sale_that_has_returned_counts_only_in_its_month():
+    def factor(days):
+        return np.where((days.month == 10) & (days.day >= 8) & (days.day <= 17), 2.5, 1)
+
+    trend = cluster(history("2024-09-01", "2025-10-31", factor))._timeline.load
+    assert [season.is_repeated for season in trend.short_seasons] == [True]
+    assert not trend.has_single_sale
+    paths = trend.paths(trend.history.first_month_ahead, 9).peak
+    assert np.quantile(paths, 0.97) < 2 * np.median(paths)
+
+
 @pytest.mark.parametrize(
     ("factor", "shifts"),
     [
