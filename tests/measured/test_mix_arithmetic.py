@@ -16,6 +16,24 @@ def test_a_kind_that_the_sample_lacks_comes_from_its_lowest_load():
     assert weights == pytest.approx([0.5, 0, 0.5, 0])
 
 
+@pytest.mark.parametrize(("sampled", "is_enough"), [(490, False), (510, True)])
+def test_a_kind_gets_more_requests_until_it_has_its_share_of_a_thousand(sampled, is_enough):
+    """It is half of the log."""
+    kind, count = np.array([0, 1, 0, 1]), np.array([5000.0, sampled, 5000, 10_000 - sampled])
+    in_sample = np.arange(4) < 2
+    requests = Requests(kind, count, np.ones(4), kind >= 0, in_sample, in_sample)
+    weights, _ = mix_weights(requests, kind >= 0, lambda: np.ones(4))
+    assert (weights[3] == 0) == is_enough
+
+
+@pytest.mark.parametrize(("sampled", "logged", "size"), [(990, 5000, 1000), (1010, 5000, 1010), (100, 990, 990)])
+def test_a_sample_with_added_requests_counts_as_a_thousand_if_the_log_has_them(sampled, logged, size):
+    kind, count = np.arange(2), np.array([sampled, logged - sampled], float)
+    requests = Requests(kind, count, np.ones(2), kind >= 0, kind == 0, kind == 0)
+    weights, _ = mix_weights(requests, kind >= 0, lambda: np.ones(2))
+    assert weights @ count == pytest.approx(size)
+
+
 def unqueued(usual, added, needed=100):
     """Return the latencies that stand for an added kind. Each row is a load and a latency, and has 100 requests."""
     load, latency = np.array([(0, 0.9), (0, 1.1), *usual, *added], dtype=float).T

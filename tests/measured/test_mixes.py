@@ -127,11 +127,26 @@ def test_slow_requests_that_only_an_overload_has_are_left_out_and_named(seed):
     assert "the latencies leave out 14% of the requests, such as 'GET /search'" in fitted.to_toml()
 
 
-@pytest.mark.parametrize(("sales", "is_named"), [(80, False), (100, True)])
-def test_requests_that_are_left_out_are_named_if_they_can_decide_the_p99(sales, is_named):
-    is_sale = np.arange(9000) < sales
-    log = Measurement(np.full(9000, 0.04), np.arange(9000) / 30, label=np.where(is_sale, "GET /sale", "GET /home"))
-    assert bool(fit_plan(log).load._left_out_notes(is_sale, np.full(9000, True))) == is_named
+@pytest.mark.parametrize(("exports", "is_named"), [(85, False), (95, True)])
+def test_requests_that_are_left_out_are_named_if_they_can_decide_the_p99(exports, is_named):
+    """Beside 9,000 cheap requests, the last stage has costly ones, and overloads the worker."""
+    cheap, costly = np.append(np.arange(6000) / 30, 200 + np.arange(3000) / 120), 205 + np.arange(exports) / 5
+    log, _ = served(np.random.default_rng(0), 1, ("GET /home", 0.01, cheap), ("GET /export", 1.0, costly))
+    fitted = fit_plan(log)
+    assert "GET /export" not in set(fitted.samples["read"].to_frame().label)
+    assert ("the latencies leave out" in fitted.to_toml()) == is_named
+
+
+@pytest.mark.parametrize(("early_start", "is_named"), [(100, False), (145, True), (211, True), (250, False)])
+def test_a_few_quiet_requests_stand_for_their_kind_unless_they_are_next_to_its_overload(early_start, is_named):
+    """Of 30 windows of 10 s, those from 150 s to 210 s have a queue. Twelve other sales come in a quiet window."""
+    usual, sales, early = np.linspace(0, 300, 9000), np.linspace(150, 209, 3000), early_start + np.arange(12) / 4
+    times = np.concatenate([usual, early, sales])
+    work = np.where(np.arange(len(times)) < len(usual), 0.04, 0.05)
+    wait = np.where((times >= 150) & (times < 209), (times - 149) / 60, 0)
+    fitted = fit_plan(Measurement(work + wait, times, label=np.where(work == 0.04, "GET /home", "GET /sale")))
+    assert fitted.laws["read"].quantile(0.9) == pytest.approx(0.04 if is_named else 0.05, rel=0.02)
+    assert ("the latencies leave out" in fitted.to_toml()) == is_named
 
 
 @pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
@@ -150,6 +165,17 @@ def test_the_wait_of_constant_users_with_their_own_label_is_no_idle_latency(seed
         latencies.append(end - time)
     log = Measurement(latencies, times, label=np.where(np.arange(len(times)) < usual, "GET /home", "GET /sale"))
     assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(0.087, rel=0.1)
+
+
+@pytest.mark.parametrize("logged", [lambda log: log, in_whole_seconds], ids=["exact", "whole seconds"])
+def test_a_slow_kind_that_only_constant_users_send_is_in_the_p99(logged):
+    """After a quiet stage, 8 users have a worker each."""
+    rng = np.random.default_rng(0)
+    usual, work = arrivals(rng, (200, 20)), 0.4 * rng.gamma(6, 1 / 6, (8, 150))
+    times = np.append(usual, 200.5 + work.cumsum(axis=1) - work)
+    latencies = np.append(0.04 * rng.gamma(6, 1 / 6, len(usual)), work)
+    log = Measurement(latencies, times, label=["GET /home"] * len(usual) + ["GET /sale"] * work.size)
+    assert fit_plan(logged(log)).laws["read"].quantile(0.99) == pytest.approx(np.quantile(latencies, 0.99), rel=0.1)
 
 
 def on_shared_cores(times, work, cores):

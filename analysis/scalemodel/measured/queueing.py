@@ -1,5 +1,6 @@
 """The requests of a kind that show its latency without a queue, although they ran at a higher load than the lowest."""
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
 import numpy as np
@@ -11,6 +12,10 @@ from .sustained import MIN_DEVIATIONS
 
 MIN_REQUESTS_OF_KIND = 10
 """Fewer requests do not show the latency of their kind."""
+
+STEPS_AROUND_RISE = 3
+"""The step in which a queue began, and its two neighbours. A request that waited can seem to have met their low load,
+because a rounded timestamp can put its start into the step before or after the real one."""
 
 
 class Requests(NamedTuple):
@@ -56,26 +61,42 @@ class Queue:
     def unqueued(self, rows: Ints, needed: float) -> Ints:
         """Return those rows of one kind that show its idle latency; none if it ran only in a queue.
 
-        They are the rows up to the highest load without a wait beyond chance, or else the `needed` requests at the
-        lowest loads, or else the settled ones of the sample.
+        They are the rows at its lowest loads, or else the settled ones of the sample.
         """
-        index, _ = pd.factorize(self._load[rows], sort=True)
-        totals = np.cumsum(np.bincount(index, self._requests.counts[rows]))
-        last = min(int(np.searchsorted(totals, needed)), len(totals) - 1)
-        is_free = self._is_free(rows, index) & (np.bincount(index, ~self._is_seen[rows]) == 0)
-        latency = self._requests.latency
-        usual = self._usual_latency
-        is_served = self._mean(self._requests.ok, rows) >= 1 - MAX_HEALTHY_FAILURES  # a full queue is level too
-        for calmest in (rows[index <= np.flatnonzero(is_free).max(initial=last)], rows[index <= last]):
-            mean = self._mean(latency, calmest)
-            is_level = is_served and self._mean(latency, rows) <= MAX_LOAD_VARIATION * mean
-            # A wait looks like work if it is short, or at a load that no other kind met.
-            is_clear = self._is_seen[calmest].all() and not usual < mean < MIN_SLOWDOWN * usual
-            if (is_level or (is_clear and self._lasted(calmest))) and self._is_calm(calmest):
+        for calmest in self._at_lowest_loads(rows, needed):
+            if (self._is_level(rows, calmest) or self._differs_from_wait(calmest)) and self._is_calm(calmest):
                 return calmest
-        sampled = rows[self._requests.is_settled[rows]]
-        is_enough = self._requests.counts[sampled].sum() >= MIN_REQUESTS_OF_KIND
-        return sampled if is_enough and self._is_calm(sampled) else rows[:0]
+        settled = rows[self._requests.is_settled[rows]]
+        is_enough = self._requests.counts[settled].sum() >= MIN_REQUESTS_OF_KIND
+        return settled if is_enough and self._is_calm(settled) else rows[:0]
+
+    def _at_lowest_loads(self, rows: Ints, needed: float) -> Iterator[Ints]:
+        """Yield the `needed` requests at the lowest loads: first with all others that had no wait, and then alone."""
+        index, _ = pd.factorize(self._load[rows], sort=True)
+        last_needed = np.searchsorted(np.cumsum(np.bincount(index, self._requests.counts[rows])), needed)
+        is_free = self._is_free(rows, index) & (np.bincount(index, ~self._is_seen[rows]) == 0)
+        if is_free[last_needed + 1 :].any():
+            yield rows[index <= np.flatnonzero(is_free)[-1]]
+        yield rows[index <= last_needed]
+
+    def _is_level(self, rows: Ints, calmest: Ints) -> bool:
+        """Return whether all rows of a kind were about as quick as its calmest ones, and not through a full queue."""
+        latency = self._requests.latency
+        is_served = self._mean(self._requests.ok, rows) >= 1 - MAX_HEALTHY_FAILURES
+        return is_served and self._mean(latency, rows) <= MAX_LOAD_VARIATION * self._mean(latency, calmest)
+
+    def _differs_from_wait(self, rows: Ints) -> bool:
+        """Return whether the calmest rows of a kind that queued later cannot be the start of that queue.
+
+        A wait looks like work at a load that no other kind met, if it is short, or in the steps in which it began.
+        """
+        steps = self._requests.start
+        usual = self._usual_latency
+        return (
+            bool(self._is_seen[rows].all())
+            and not usual < self._mean(self._requests.latency, rows) < MIN_SLOWDOWN * usual
+            and (steps is None or len(pd.unique(steps[rows])) > STEPS_AROUND_RISE)
+        )
 
     def _is_free(self, rows: Ints, index: Ints) -> Bools:
         """Return whether the rows up to each load had no wait beyond chance. `index` is the rank of their loads."""
@@ -94,10 +115,6 @@ class Queue:
         wait = 0 if self._is_free(rows, index)[-1] else self._mean(self._wait, rows)
         added = self._mean(self._requests.latency, rows) - self._usual_latency
         return wait == 0 or added < MIN_SLOWDOWN * (added - wait)
-
-    def _lasted(self, rows: Ints) -> bool:
-        """Return whether some rows are more than the step in which a queue began, and its two neighbours."""
-        return self._requests.start is None or len(pd.unique(self._requests.start[rows])) > 3
 
     def _mean(self, values: Floats | Bools, rows: Ints) -> float:
         return float(np.average(values[rows], weights=self._requests.counts[rows]))
