@@ -83,6 +83,39 @@ def test_the_slowest_ordinary_errors_do_not_join_the_timeouts():
     assert with_timeouts(log).failures == pytest.approx(1000, rel=0.1)
 
 
+def sample_with_searches(latencies, ok, start=200):
+    """Return the sample of a log of 300 s, in which a second kind of request is sent from `start` on."""
+    times = np.append(NUMBERS * 0.075, np.linspace(start, 300, len(latencies)))
+    labels = ["GET /home"] * len(QUICK) + ["GET /search"] * len(latencies)
+    log = Measurement(np.append(QUICK, latencies), times, ok=np.append(QUICK > 0, ok), label=labels)
+    return fit_plan(log).samples["read"]
+
+
+@pytest.mark.parametrize("start", [0, 200])
+@pytest.mark.parametrize("success_share", [0, 0.002, 0.02, 0.2])
+def test_the_errors_of_a_slow_kind_are_no_timeouts(success_share, start):
+    rng = np.random.default_rng(0)
+    latencies = rng.lognormal(np.log(0.5), 0.4, 1500)
+    assert sample_with_searches(latencies, rng.random(1500) < success_share, start).failures == 0
+
+
+@pytest.mark.parametrize("timeouts", [[1.0], [1.0, 1.0, 3.0], [0, 0, 0, 3.0]], ids=["one", "two", "beside errors"])
+def test_a_kind_that_never_succeeds_timed_out_if_its_failures_take_the_same_time(timeouts):
+    rng = np.random.default_rng(0)
+    timeout = rng.choice(timeouts, 1500)
+    latencies = np.where(timeout, timeout + rng.exponential(0.005, 1500), rng.lognormal(np.log(0.5), 0.4, 1500))
+    sample = sample_with_searches(latencies, np.full(1500, False))
+    assert sample.failures / sample.count[sample.ok].sum() == pytest.approx((timeout > 0).sum() / 4000, rel=0.15)
+
+
+def test_failures_that_are_slower_than_the_successes_of_their_kind_need_not_take_the_same_time():
+    rng = np.random.default_rng(0)
+    ok = rng.random(1500) < 0.9
+    latencies = np.where(ok, 0.1, rng.lognormal(np.log(2), 0.4, 1500))
+    sample = sample_with_searches(latencies, ok, start=0)
+    assert sample.failures / sample.requests == pytest.approx((~ok).sum() / 5500, rel=0.1)
+
+
 def test_a_few_successes_can_be_slower_than_the_timeout():
     latencies = np.select([IS_FORTIETH, NUMBERS % 400 == 0], [1.0, 1.5], QUICK)
     assert percentiles(latencies, IS_FORTIETH)["p99"] == 1

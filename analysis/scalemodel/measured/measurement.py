@@ -149,7 +149,8 @@ class Measurement(Shown):
 
     def _where(self, selection: Bools | Ints) -> "Measurement":
         part = object.__new__(type(self))
-        vars(part).update({name: _check.read_only(getattr(self, name)[selection]) for name in COLUMNS})
+        rows = np.flatnonzero(selection) if selection.dtype == bool else selection  # to scan a mask only once
+        vars(part).update({name: _check.read_only(getattr(self, name)[rows]) for name in COLUMNS})
         vars(part).update(labels=self.labels, step=self.step, notes=self.notes, corrected=self.corrected)
         vars(part).update(_max_timeout=self._max_timeout)
         starts = set(part.time.tolist()) if self._runs else set()
@@ -199,6 +200,11 @@ class Measurement(Shown):
         return np.zeros_like(self.label)
 
     @cached_property
+    def _kind_index(self) -> Ints:
+        """The kind of request of each row, counted from 0."""
+        return pd.factorize(np.where(self.kind, self.kind, self.label))[0].astype(np.int32)
+
+    @cached_property
     def requests(self) -> int:
         """Number of requests, failures included."""
         return round(float(self.count.sum()))
@@ -219,8 +225,8 @@ class Measurement(Shown):
     @cached_property
     def _sorted_bounds(self) -> tuple[tuple[Floats, Floats], ...]:
         """The sorted lower and upper bounds, each with its cumulative count."""
-        orders = [(bounds, np.argsort(bounds, kind="stable")) for bounds in (self.low, self.high)]
-        return tuple((bounds[order], np.cumsum(self.count[order])) for bounds, order in orders)
+        low = _sorted_with_ranks(self.low, self.count)
+        return low, low if np.array_equal(self.low, self.high) else _sorted_with_ranks(self.high, self.count)
 
     def percentile(self, p: float) -> tuple[float, float]:
         """Return the lower and upper bound of the percentile in seconds, as far as the measurement determines it.
@@ -308,6 +314,14 @@ class Measurement(Shown):
         ax.plot(bounds.mean(axis=1), tail_shares)
         ax.set(yscale="log", xlabel="latency (s)", ylabel="share of slower requests", title=self.title)
         return ax
+
+
+def _sorted_with_ranks(values: Floats, count: Floats) -> tuple[Floats, Floats]:
+    """Return some values in increasing order, and their cumulative count."""
+    if (count == count[:1]).all():  # the values alone are sorted many times faster
+        return np.sort(values), np.cumsum(count)
+    order = np.argsort(values, kind="stable")
+    return values[order], np.cumsum(count[order])
 
 
 def _histogram_of_ranges(low: Floats, high: Floats, count: Floats) -> latency.Histogram:

@@ -2,17 +2,22 @@
 
 import numpy as np
 
-from .._base.arrays import Bools, Floats
+from .._base.arrays import Bools, Floats, Ints
 from .._base.lazy import scipy
 from ..units import us
 from .measurement import Measurement
+from .queueing import MIN_REQUESTS_OF_KIND
 from .saturation import MIN_SLOWDOWN
+from .sustained import rows_by_kind
 
 TAIL_PERCENTILES = (0.95, 0.99)
 """A timeout exceeds the second of these percentiles of the successes. Between them, failures are ordinary errors."""
 
 MAX_CHANCE = 0.001
 """Slow failures are timeouts if ordinary errors would be slow that often with at most this probability."""
+
+MAX_TIMER_SPREAD = 1.02
+"""Most requests that one timeout ends take the same time within this factor, as a timer fires only a little late."""
 
 UNLOGGED_TIME = us
 """The lower bound that a reader gives a timeout whose log has no time."""
@@ -37,7 +42,7 @@ def with_timeouts(requests: Measurement) -> Measurement:
         return requests._where(requests.ok)
     low = requests.low
     is_marked = ~requests.ok & (low > 0) & np.isinf(requests.high)
-    is_timeout = is_marked | _timeouts(low, requests.count * ~is_marked, requests.ok)
+    is_timeout = is_marked | _unmarked_timeouts(requests, requests.count * ~is_marked)
     if not is_timeout.any():
         return requests._where(requests.ok)
     longest = low[is_marked | requests.ok].max()
@@ -49,7 +54,41 @@ def with_timeouts(requests: Measurement) -> Measurement:
     return Measurement.of([rows], sample)
 
 
-def _timeouts(latency: Floats, count: Floats, ok: Bools) -> Bools:
+def _unmarked_timeouts(requests: Measurement, count: Floats) -> Bools:
+    """Return the excess of slow failures, without the ordinary errors of kinds of request that are slow themselves."""
+    latency = requests.low
+    is_timeout = _slow_excess(latency, count, requests.ok) & (count > 0)
+    if is_timeout.any():
+        kind = requests._kind_index
+        for _, rows in rows_by_kind(kind, np.unique(kind[is_timeout])):
+            failures = rows[is_timeout[rows]]
+            if not _are_slower(latency, count, failures, rows[requests.ok[rows]]):
+                is_timeout[failures] = latency[failures] >= _timer(latency[failures], count[failures])
+    return is_timeout
+
+
+def _are_slower(latency: Floats, count: Floats, failures: Ints, successes: Ints) -> bool:
+    """Return whether most of some failures took longer than the p99 of some successes, if those are enough."""
+    if count[successes].sum() < MIN_REQUESTS_OF_KIND:
+        return False
+    p99 = np.quantile(latency[successes], TAIL_PERCENTILES[1], weights=count[successes], method="inverted_cdf")
+    return bool(np.average(latency[failures] > p99, weights=count[failures]) > 0.5)
+
+
+def _timer(latency: Floats, count: Floats) -> float:
+    """Return the first time at which half of the failures that still ran ended together; infinite if there is none.
+
+    The last few of many failures do so by chance, so they are not enough.
+    """
+    order = np.argsort(latency)
+    latency = latency[order]
+    running = np.append(np.cumsum(count[order][::-1])[::-1], 0)
+    later = np.searchsorted(latency, MAX_TIMER_SPREAD * latency, "right")
+    are_enough = later - np.arange(len(latency)) >= min(MIN_REQUESTS_OF_KIND, len(latency) / 2)
+    return float(latency[are_enough & (running[later] <= running[:-1] / 2)].min(initial=np.inf))
+
+
+def _slow_excess(latency: Floats, count: Floats, ok: Bools) -> Bools:
     """Return the slowest failures, as many as exceed the share of failures among slightly quicker requests."""
     order = np.flatnonzero(ok)[np.argsort(latency[ok], kind="stable")]
     ranks = np.cumsum(count[order])
