@@ -140,6 +140,8 @@ class SimulationTables:
         if queue is not None and queue.partitions is not None:
             if part._has_thread_per_partition:
                 threads = math.ceil(queue.partitions / max(nodes, 1))
+            elif 0 < threads < part.workers:  # the threads read the partitions, and always find a worker
+                return _Pool(nodes * threads, math.ceil(part.workers / threads), 1)
             return _Pool(nodes * part.workers, 1, math.ceil(threads / part.workers))
         if queue is not None or part.routing == "shared":
             return _Pool(min(nodes, 1), nodes * part.workers, nodes * threads)
@@ -248,7 +250,7 @@ class SimulationTables:
                 row["partitions"] = -self._pools_per_caller[part.name]
             elif operation.queue:
                 row["partitions"] = part.dealt_shares(
-                    parts[operation.queue].partitions or 0, pool.queues // part.workers
+                    parts[operation.queue].partitions or 0, self.network.nodes.get(part.name, 1)
                 )
             elif operation.node >= 0:
                 row["first_node"] = first_nodes[part.name] + operation.node
