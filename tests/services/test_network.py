@@ -274,20 +274,6 @@ def test_users_keep_their_rate_beside_the_messages_of_another_request(keys, call
     assert SystemState(system).requests["call"] == pytest.approx(rate, rel=0.02)
 
 
-@pytest.mark.parametrize(("workers", "threads", "partitions"), [(2, 2, 12), (4, 1, 6)])
-def test_a_user_of_a_consumer_does_not_shorten_the_wait_in_its_partitions(workers, threads, partitions):
-    """Each partition is an M/M/1 queue that is 20% busy. Users who rarely call act like random arrivals."""
-    worker = {"workers": workers, "threads": threads, "latency": "20 ms"}
-    plan = with_consumers(worker=worker, queue={"partitions": partitions}, rate=10 * partitions)
-    plan = plan.replace(round_trips=[{"between": list(pair), "seconds": "0.001 ms"} for pair in TRIPS])
-    closed, at_random = (
-        SystemState(plan.replace(**{"requests.call": calls | {"service": "worker"}}).system).lag("jobs").quantile(0.99)
-        for calls in ({"users": 3, "think_time": "100 s"}, {"rate": 0.03})
-    )
-    assert closed > 0.98 * math.log(100) / 40
-    assert closed == pytest.approx(at_random, rel=0.02)
-
-
 def test_a_message_takes_a_free_worker_if_only_one_region_gets_direct_calls():
     """The lag is that of six workers with one queue."""
     keys = ALSO_DIRECT | FROM_THE_US | {"requests.page.calls": ["jobs", {"to": "worker", "share": 0.3}]}

@@ -9,6 +9,7 @@ import pytest
 from scipy import linalg, stats
 
 from scalemodel.latency import Constant, Exponential, Uniform
+from scalemodel.plan import Plan
 from scalemodel.services import fork_join
 from scalemodel.services.correlated_waits import _arrivals_during_service, over_random_nodes, total_waits
 from scalemodel.services.finite_source import finite_source_queue, thread_queue
@@ -22,6 +23,7 @@ from scalemodel.services.queueing import (
     isolated_queue,
     open_requests,
 )
+from scalemodel.services.state import SystemState
 from scalemodel.services.users import ArrivalSource
 
 STEP = 0.025
@@ -276,3 +278,21 @@ def test_large_batches_to_random_nodes_by_sampling(groups, calls):
     counts = fork_join.likely_counts(groups, calls)
     answered = stats.poisson.sf(np.array(counts)[:, None] - 1, times)  # one worker with exponential service times
     assert fork_join.slowest_node(groups, calls, answered, counts) == pytest.approx(expected, abs=0.01)
+
+
+def with_thread_per_worker(load):
+    service = {"nodes": 6, "workers": 1, "threads": 1, "latency": "20 ms", "routing": "random"}
+    return SystemState(Plan.of(requests={"page": load | {"service": "web"}}, services={"web": service}).system)
+
+
+def test_a_call_that_has_a_thread_does_not_wait_again_for_its_worker():
+    """Each node is an M/M/1 queue with 40 of 50 requests/s."""
+    state = with_thread_per_worker({"rate": 240})
+    assert state.threads("web") == pytest.approx(0.8, rel=0.01)
+    assert state.response("page").quantile(0.99) == pytest.approx(math.log(100) / 10, rel=0.02)
+
+
+def test_users_keep_all_threads_busy_if_each_has_a_worker():
+    """In a closed network of 6 equal queues, 120 users get 120 / 125 of the capacity."""
+    state = with_thread_per_worker({"users": 120, "think_time": "0 s"})
+    assert state.requests["page"] == pytest.approx(300 * 120 / 125, rel=0.05)

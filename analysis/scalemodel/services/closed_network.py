@@ -19,7 +19,7 @@ from .._base.special import root
 from .burstiness import scv_of, service_scv
 from .components import FULL, Part, System
 from .finite_source import FiniteSourceQueue, finite_source_queue, thread_queue
-from .grid import ServiceTime, Transform, discretize, sums
+from .grid import NEVER, NO_DELAY, ServiceTime, Transform, discretize, sums
 from .network import Network
 from .pools import PoolLoad
 from .queueing import WorkerQueue, isolated_queue
@@ -65,6 +65,9 @@ FIXED_POINT_TOLERANCE = 1e-5
 
 MIN_TRANSFORM_MAGNITUDE = 0.02
 """A wait can be split only if the magnitude of its transform stays above this value."""
+
+NEGLIGIBLE_SHARE = 1e-6
+"""Stands for 0 where a formula divides by it."""
 
 NEVER_SECONDS = 1e9
 """Stands for the time of a response that never arrives."""
@@ -198,13 +201,18 @@ class ClosedResponseTimes(ResponseTimes):
     # ---- queues
 
     def loads(self, part: Part) -> list[tuple[float, float]]:
-        """Return the mean busy workers of each kind of group, capped so that the open queue is stable."""
+        """Return the mean busy workers of each kind of group. With users, a cap keeps the open queue stable."""
+        if self.open_share(part) == 1:
+            return super().loads(part)
         max_busy_workers = MAX_OPEN_UTILISATION * self.groups(part)[1]
         return [(min(load, max_busy_workers), share) for load, share in super().loads(part)]
 
     def _utilisation(self, part: Part) -> float:
         if part.rules is not None or not self.nodes[part.name]:
             return super()._utilisation(part)
+        return self._worker_utilisation(part)
+
+    def _worker_utilisation(self, part: Part) -> float:
         return max(load for load, _ in super().loads(part)) / self.groups(part)[1]
 
     def _has_queue(self, part: Part) -> bool:
@@ -215,12 +223,9 @@ class ClosedResponseTimes(ResponseTimes):
         return self._callers.open_share(part.name)
 
     def keeps_up(self, part: Part) -> bool:
-        """Return whether a component can serve all calls, because the open arrivals alone do not overload it."""
-        if not self._has_queue(part):
-            return False
-        workers = self._workers(part)
-        nodes = self.nodes[part.name] if workers is part else workers.nodes
-        return self.open_share(part) * self.arrivals[part.name].rate < FULL * workers.node_rate * nodes
+        """Return whether users wait for a component, and the open arrivals alone do not overload it."""
+        open_share = self.open_share(part)
+        return open_share < 1 and self._has_queue(part) and open_share * self._worker_utilisation(part) < FULL
 
     def random_share(self, part: Part) -> float:
         """Return the share of a store's load at which its own model, which assumes random arrivals, is evaluated.
@@ -240,7 +245,7 @@ class ClosedResponseTimes(ResponseTimes):
         cache_key = f"{part.name} for {self._kind}"
         if cache_key not in self.shared.queues:
             queues: list[tuple[float, WorkerQueue]] = []
-            for (share, queue), (load, _) in zip(super().queues(part), self.loads(part), strict=True):
+            for (share, queue), (load, _) in zip(super().queues(part), super().loads(part), strict=True):
                 queues += [
                     (share * inner_share, inner) for inner_share, inner in self._finite_source_queues(part, queue, load)
                 ]
@@ -256,6 +261,9 @@ class ClosedResponseTimes(ResponseTimes):
         rates_holding_thread = self._callers.holding[part.name]
         if np.isinf(self._callers.max_concurrent[part.name][self._callers.calls[part.name] > 0]).all():
             return [(1.0, queue)]
+        if part._skew is not None and load:  # as if all groups were as busy as this one
+            groups = max(self.arrivals[part.name].rate * work / load, 1.0)
+        load = min(load, MAX_OPEN_UTILISATION * self.groups(part)[1])
         previous_seconds = self._mean_times.get((part.name, "worker"), work)
         threads = {name: (self.system.parts[name].threads or 1.0) * self.nodes[name] for name in rates_holding_thread}
         spread = dict.fromkeys(threads, groups)  # the queues that the calls of these threads may reach
@@ -292,7 +300,8 @@ class ClosedResponseTimes(ResponseTimes):
         """Return the transform of the wait for a worker."""
         if part.name not in self._waits and self.utilisation(part) >= FULL and self.keeps_up(part):
             work = self.occupied(part)
-            self._waits[part.name] = np.sum([share * queue.wait(work) for share, queue in self.queues(part)], axis=0)
+            waits = (share * queue.wait(work) for share, queue in self.queues(part))
+            self._waits[part.name] = NO_DELAY if self._threads_prevent_queueing(part) else sum(waits, NEVER)
         return super().worker_wait(part)
 
     def _shortened(self, wait: Transform, factor: float) -> Transform:
@@ -310,8 +319,11 @@ class ClosedResponseTimes(ResponseTimes):
         reached = {part.name: 1.0}
         for step in (*part.calls, *(step for _, steps in self.request_calls(part) for step in steps)):
             reached |= self.reached(step)
-        busiest = max((self.system.parts[name] for name in reached), key=self.utilisation)
-        bottleneck_seconds = self.utilisation(busiest) / float(calls.sum())  # one node may use all of it
+        utilisations = {name: self.utilisation(self.system.parts[name]) for name in reached}
+        if self._threads_prevent_queueing(part):
+            utilisations[part.name] *= NEGLIGIBLE_SHARE  # its own workers are no bottleneck
+        busiest = self.system.parts[max(utilisations, key=utilisations.__getitem__)]
+        bottleneck_seconds = utilisations[busiest.name] / float(calls.sum())  # one node may use all of it
         if math.isinf(bottleneck_seconds):
             return None  # the busiest component has no nodes, so threads are held forever
         bottleneck_wait = reached[busiest.name] * self.mean(self.worker_wait(busiest))
@@ -486,6 +498,11 @@ class ClosedNetwork:
     def open_share(self, model: ResponseTimes, name: str) -> float:
         """Return the share of a component's calls whose rate does not fall when they are slow."""
         return model.open_share(self.system.parts[name]) if isinstance(model, ClosedResponseTimes) else 1.0
+
+    def is_stuck(self, request: str) -> bool:
+        """Return whether the users of a request type wait forever, so that they send no requests."""
+        names = [candidate.name for candidate in self.system.requests]
+        return bool(self._response_times[names.index(request)] >= NEVER_SECONDS)
 
     def seen_by(self, model: ResponseTimes, request: str) -> ResponseTimes:
         """Return the distributions as one request type sees them."""

@@ -11,10 +11,11 @@ from .._base.arrays import Floats
 from ..latency import Latency
 from .availability import reached
 from .closed_network import ClosedNetwork
-from .components import Call, Part, Request, Steps, System
+from .components import FULL, Call, Part, Request, Steps, System
 from .grid import CELLS, masses
 from .network import Network, original_name
-from .outcomes import Outcome
+from .outcomes import OVERLOADED, Outcome
+from .partition_readers import readers_of
 from .response_times import ResponseTimes, SharedResults
 from .store_calls import as_workers, store_latency
 from .traffic import Arrivals, FailureRates, Way, arrivals, ways_with_timeout
@@ -108,7 +109,9 @@ class NetworkState:
 
     def is_asked_by_users(self, name: str) -> bool:
         """Return whether a component serves all calls even when saturated, because its users wait for it."""
-        return self._users.keeps_up(self.response_times, name)
+        open_threads = self.open_share(name) * self.held(name)
+        open_use = max(open_threads, self._partition_use(name, "workers"), self._partition_use(name, "threads"))
+        return open_use < FULL and self._users.keeps_up(self.response_times, name)
 
     def open_share(self, name: str) -> float:
         """Return the share of a component's calls whose rate does not fall when they are slow."""
@@ -116,11 +119,15 @@ class NetworkState:
 
     def utilisation(self, name: str) -> float:
         """Return the share of its capacity that the busiest group of workers needs."""
-        return self.response_times.utilisation(self.system.parts[name])
+        return max(self.response_times.utilisation(self.system.parts[name]), self._partition_use(name, "workers"))
 
     def held(self, name: str) -> float:
         """Return the share of a component's threads that are held."""
-        return self.response_times.held(self.system.parts[name])
+        return max(self.response_times.held(self.system.parts[name]), self._partition_use(name, "threads"))
+
+    def _partition_use(self, name: str, resource: str) -> float:
+        readers = readers_of(self.response_times, self.system.parts[name])
+        return readers[resource].utilisation if resource in readers else 0.0
 
     def busy(self, name: str) -> float:
         """Return the highest utilisation of a component's workers, threads and pools."""
@@ -149,7 +156,11 @@ class NetworkState:
         if request not in self._responses:
             request_type = self.network.requests[request]
             self._responses[request] = self._read(
-                lambda model: self._users.seen_by(model, request).request(request_type)
+                lambda model: (
+                    OVERLOADED
+                    if self._users.is_stuck(request)
+                    else self._users.seen_by(model, request).request(request_type)
+                )
             )
         return self._responses[request]
 

@@ -22,6 +22,7 @@ from .grid import CELLS, NEVER, NO_DELAY, ServiceTime, Transform, discretize, fr
 from .losses import busiest_share, call_copies
 from .network import Network
 from .outcomes import NO_CALL, OVERLOADED, Outcome, all_of_identical, cumulative, from_cumulative, no_faster_than
+from .partition_readers import after_partition
 from .pools import PoolLoad, PoolName, pool_loads, pool_queue, pools_prevent_queueing
 from .queueing import (
     MAX_DOWNSTREAM_RATIO,
@@ -121,7 +122,7 @@ class ResponseTimes:
         delivered = self._single_call(queue)
         if queue.delivery_delay is not None:
             delivered = delivered.then(Outcome(discretize(queue.delivery_delay, self.width).transform))
-        return delivered.then(self.call(queue.consumer))
+        return delivered.then(after_partition(self, queue.consumer))
 
     def call(self, call: Call) -> Outcome:
         """Return the outcome of a call, including its parallel copies and retries."""
@@ -277,13 +278,18 @@ class ResponseTimes:
         return nodes, part.workers
 
     @cached_property
-    def _partitioned(self) -> Mapping[str, int]:
+    def partitions(self) -> Mapping[str, int]:
         """The number of partitions that each consumer of a partitioned queue reads."""
         return {
             queue.consumer.to: queue.partitions
             for queue in self.system.parts.values()
             if queue.consumer is not None and queue.partitions is not None
         }
+
+    @cached_property
+    def _partitioned(self) -> Mapping[str, int]:
+        """The `partitions` of the consumers that get no direct calls, so that all their calls wait in them."""
+        return {name: count for name, count in self.partitions.items() if self.system._is_consumer(name)}
 
     def loads(self, part: Part) -> list[tuple[float, float]]:
         """Return the mean busy workers of each kind of group, with the share of the calls that such groups receive."""
@@ -391,7 +397,9 @@ class ResponseTimes:
             elif self._blocking_factor(part) * self.utilisation(part) >= FULL:
                 self._waits[part.name] = NEVER
             elif part.rules is None and (
-                never_queues(self.system, self.nodes, part) or self._pools_prevent_queueing(part)
+                never_queues(self.system, self.nodes, part)
+                or self._pools_prevent_queueing(part)
+                or self._threads_prevent_queueing(part)
             ):
                 self._waits[part.name] = NO_DELAY
             else:
@@ -508,6 +516,11 @@ class ResponseTimes:
         if not self._is_blocking(part) or not self.utilisation(part):
             return 1.0
         return max(self.held(part) / self.utilisation(part), 1.0)
+
+    def _threads_prevent_queueing(self, part: Part) -> bool:
+        """Return whether each thread has a worker to itself, so that a call waits only for the thread."""
+        has_worker_per_thread = 0 < (part.threads or 0) <= part.workers and part.occupied < 1 + OCCUPANCY_TOLERANCE
+        return has_worker_per_thread and part.name not in self._threaded_consumers
 
     def _consumer_thread_wait(self, part: Part) -> Transform:
         if self.held(part) >= FULL:

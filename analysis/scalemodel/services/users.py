@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._base.arrays import Bools, Floats
+from .._base.arrays import Floats
 from .burstiness import callers_first
 from .components import Call, Part, Request, Steps, System
 from .losses import call_copies
@@ -69,6 +69,18 @@ def without_waits(system: System) -> System:
     return replace(system, requests=tuple(requests))
 
 
+class _Calls(NamedTuple):
+    """For each request type: its calls per second, those that a client waits for, and how many of those at most."""
+
+    rates: Floats
+    awaited: Floats
+    max_awaited: Floats
+
+    def thinned(self, share: float) -> "_Calls":
+        """Return a random share of these calls."""
+        return _Calls(share * self.rates, share * self.awaited, self.max_awaited)
+
+
 class Callers:
     """The callers of each component.
 
@@ -85,7 +97,8 @@ class Callers:
     Attributes
     ----------
     calls, max_concurrent : mapping of str to float64[requests]
-        Calls per second, and the largest number of concurrent calls, for each request type.
+        Calls per second, and the largest number of concurrent calls, for each request type. Nobody waits for a
+        message, so any number of them can be present, unless their users also wait for a call that is behind them.
     holding : mapping of str to (mapping of str to float)
         Calls per second that hold a thread, by the component that owns the thread.
     """
@@ -93,28 +106,31 @@ class Callers:
     def __init__(
         self, system: System, rates: Floats, users: Floats, nodes: Mapping[str, int], cold: frozenset[str]
     ) -> None:
-        self.calls, self.max_concurrent = ({name: np.zeros(len(rates)) for name in system.parts} for _ in range(2))
+        self.calls, self._awaited, self._max_awaited = (
+            {name: np.zeros(len(rates)) for name in system.parts} for _ in range(3)
+        )
+        self.max_concurrent: dict[str, Floats] = {}
         self.holding: dict[str, dict[str, float]] = {name: defaultdict(float) for name in system.parts}
         self._system = system
         self._nodes = nodes
+        self._types = np.cumsum([not request._user_range[0] for request in system.requests])  # equal for all regions
         for name in callers_first(system):
             part = system.parts[name]
             miss_share = miss_ratio(system.parts[name], name in cold)
             for kind, request in enumerate(system.requests):
                 if request.service == name:
                     is_this_kind = np.arange(len(rates)) == kind
-                    self._add(name, rates * is_this_kind, np.where(is_this_kind, users, 0.0), {})
-                    self._add_steps(
-                        part, request.calls, miss_share * rates * is_this_kind, np.where(is_this_kind, users, 0.0)
-                    )
+                    own = _Calls(rates * is_this_kind, rates * is_this_kind, np.where(is_this_kind, users, 0.0))
+                    self._add(name, own, {})
+                    self._add_steps(part, request.calls, own.thinned(miss_share))
+            calls = _Calls(self.calls[name], self._awaited[name], self._max_awaited[name])
+            self.max_concurrent[name] = self._max_concurrent(calls)
             if part.threads:
                 self.holding[name] = {name: float(self.calls[name].sum())}
-            self._add_steps(part, part.calls, miss_share * self.calls[name], self.max_concurrent[name])
+            self._add_steps(part, part.calls, calls.thinned(miss_share))
+            messages = _Calls(calls.rates, np.zeros(len(rates)), np.zeros(len(rates)))
             for share, delivery in system._deliveries(part):
-                # The queues of users share threads among nodes, which would hide the wait in a partition.
-                has_tied_threads = bool(part.partitions and system.parts[delivery.to].threads)
-                is_open = (self.max_concurrent[name] > 0) | has_tied_threads
-                self._add_messages(delivery, share * self.calls[name], is_open)
+                self._add_call(delivery, messages.thinned(share), {})
             if part._has_fills:
                 self.calls[name] = self.calls[name] * (1 + miss_share)
 
@@ -123,30 +139,35 @@ class Callers:
         calls = self.calls[name]
         return float(calls[np.isinf(self.max_concurrent[name])].sum() / calls.sum()) if calls.any() else 1.0
 
-    def _add_steps(self, part: Part, steps: Steps, calls: Floats, max_concurrent: Floats) -> None:
+    def _max_concurrent(self, calls: _Calls) -> Floats:
+        """Return the largest number of calls present.
+
+        In a common queue, each awaited call has its share of the messages ahead of it. These may come from the same
+        type of request in another region, whose users slow down alike.
+        """
+        awaited, max_awaited = (np.bincount(self._types, values)[self._types] for values in calls[1:])
+        with np.errstate(divide="ignore", invalid="ignore"):
+            limits = np.where(awaited > 0, max_awaited * calls.rates / awaited, math.inf)
+        return np.where(calls.rates > calls.awaited, limits, calls.max_awaited)
+
+    def _add_steps(self, part: Part, steps: Steps, calls: _Calls) -> None:
         total = self.calls[part.name].sum() or 1.0
         thread_shares = (
             {part.name: 1.0} if part.threads else {name: rate / total for name, rate in self.holding[part.name].items()}
         )
         for call in (call for step in steps for call in step):
-            times = call_copies(call, self._system.parts[call.to], self._nodes[call.to])
-            self._add(
-                call.to,
-                calls * call.share * times,
-                max_concurrent * times,
-                {} if np.isinf(max_concurrent).all() else thread_shares,
-            )
+            self._add_call(call, calls, {} if np.isinf(self._max_concurrent(calls)).all() else thread_shares)
 
-    def _add_messages(self, delivery: Call, calls: Floats, is_open: Bools) -> None:
-        """Add the messages of some request types. Nobody waits for them, so any number can be present."""
-        times = call_copies(delivery, self._system.parts[delivery.to], self._nodes[delivery.to])
-        self._add(delivery.to, calls * delivery.share * times, np.where(is_open, math.inf, 0.0), {})
+    def _add_call(self, call: Call, calls: _Calls, thread_shares: Mapping[str, float]) -> None:
+        times = call_copies(call, self._system.parts[call.to], self._nodes[call.to])
+        self._add(call.to, _Calls(*(times * values for values in calls.thinned(call.share))), thread_shares)
 
-    def _add(self, name: str, calls: Floats, max_concurrent: Floats, thread_shares: Mapping[str, float]) -> None:
-        self.calls[name] = self.calls[name] + calls
-        self.max_concurrent[name] = np.maximum(self.max_concurrent[name], max_concurrent)
+    def _add(self, name: str, calls: _Calls, thread_shares: Mapping[str, float]) -> None:
+        self.calls[name] = self.calls[name] + calls.rates
+        self._awaited[name] = self._awaited[name] + calls.awaited
+        self._max_awaited[name] = np.maximum(self._max_awaited[name], calls.max_awaited)
         for thread_owner, share in thread_shares.items():
-            self.holding[name][thread_owner] += share * float(calls.sum())
+            self.holding[name][thread_owner] += share * float(calls.rates.sum())
 
 
 class ArrivalSource(NamedTuple):

@@ -1,0 +1,108 @@
+"""The partitions of a consumer that also gets direct calls.
+
+A direct call takes any free worker, so it sees an ordinary service. A message waits for the reader of its partition,
+which may be busy with earlier messages or with a direct call. This is a queue with non-preemptive priority.
+"""
+
+import math
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import NamedTuple, Protocol
+
+import numpy as np
+
+from .components import FULL, Call, Part
+from .correlated_waits import NetworkView
+from .fork_join import dealt
+from .grid import NEVER, ServiceTime, Transform
+from .losses import call_copies
+from .outcomes import OVERLOADED, Outcome, no_faster_than
+from .queueing import isolated_queue
+from .traffic import Arrivals
+
+
+class ConsumerView(NetworkView, Protocol):
+    """What this module needs of `ResponseTimes`."""
+
+    @property
+    def partitions(self) -> Mapping[str, int]:
+        """The number of partitions of each consumer."""
+
+    def handling_time(self, part: Part) -> ServiceTime:
+        """Return the time of a consumer's work and calls for one message."""
+
+
+class Readers(NamedTuple):
+    """The workers or the threads that read a consumer's partitions.
+
+    Attributes
+    ----------
+    number : int
+        Readers on all nodes.
+    slots : int
+        Messages that one reader handles at a time.
+    work : ServiceTime
+        The time for which a message takes a slot.
+    rates : list of (float, float)
+        The messages per second of each kind of reader, with the share of all messages that such readers get.
+    message_rate : float
+        Messages per second of all readers.
+    """
+
+    number: int
+    slots: int
+    work: ServiceTime
+    rates: list[tuple[float, float]]
+    message_rate: float
+
+    @property
+    def utilisation(self) -> float:
+        """The share of its time that the busiest reader needs for messages."""
+        return max(rate for rate, _ in self.rates) * self.work.mean / self.slots
+
+    def wait(self, calls: Arrivals) -> Transform:
+        """Return the transform of a message's wait for its reader, given all calls of the consumer."""
+        if self.utilisation >= FULL:
+            return NEVER
+        free_slots = self.number * self.slots - self.message_rate * self.work.mean
+        direct_share = min(max(calls.rate - self.message_rate, 0.0) * self.work.mean / free_slots, 1.0)
+        wait = np.zeros_like(NEVER)
+        for rate, share in self.rates:
+            queue = isolated_queue(self.slots, rate * self.work.mean, calls.batch_sizes(self.number))
+            is_free = (1 - queue.wait_probability) * (1 - direct_share**self.slots)
+            wait += share * replace(queue, wait_probability=1 - is_free).wait(self.work)
+        return wait
+
+
+def readers_of(model: ConsumerView, part: Part) -> dict[str, Readers]:
+    """Return the "workers" and any "threads" that read partitions beside direct calls; nothing for other parts."""
+    nodes = model.nodes[part.name]
+    if part.name not in model.partitions or model.system._is_consumer(part.name) or not nodes:
+        return {}
+    rate = sum(
+        model.arrivals[queue.name].rate * share * call.share * call_copies(call, part, nodes)
+        for queue in model.system.parts.values()
+        for share, call in model.system._deliveries(queue)
+        if call.to == part.name
+    )
+    number = nodes * min(part.workers, part.threads or part.workers)
+    shares = part.dealt_shares(model.partitions[part.name], nodes)
+    rates = [(rate * size / shares, size * count / shares) for size, count in dealt(shares, number)]
+    readers = {"workers": Readers(number, 1, model.occupied(part), rates, rate)}
+    if part.threads:
+        slots = math.ceil(part.threads / part.workers)
+        readers["threads"] = Readers(number, slots, model.handling_time(part), rates, rate)
+    return {resource: own for resource, own in readers.items() if own.utilisation}
+
+
+def after_partition(model: ConsumerView, delivery: Call) -> Outcome:
+    """Return the outcome of a delivery, which is no faster than a direct call, nor than its reader allows."""
+    outcome = model.call(delivery)
+    part = model.system.parts[delivery.to]
+    if not (readers := readers_of(model, part)):
+        return outcome
+    wait = max(readers.values(), key=lambda own: own.utilisation).wait(model.arrivals[part.name])
+    if not wait.any() or not outcome.served.any():
+        return OVERLOADED
+    in_partition = Outcome(wait * model.handling_time(part).transform).with_probability(delivery.share)
+    return Outcome(no_faster_than(outcome, in_partition).served, outcome.failed)

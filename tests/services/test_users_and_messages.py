@@ -1,0 +1,126 @@
+"""Messages beside a fixed number of users, and partitions beside direct calls."""
+
+import math
+
+import pytest
+
+from scalemodel.latency import Exponential
+from scalemodel.plan import Plan
+from scalemodel.services import Part, Request, System, simulate
+from scalemodel.services.closed_network import ClosedNetwork
+from scalemodel.services.key_skew import KeySkew
+from scalemodel.services.state import SystemState
+
+WEB = {"nodes": 9, "capacity": 100_000, "latency": "0.01 ms"}
+RABBITMQ = {"system": "rabbitmq", "capacity": 20_000, "nodes": 9}
+API = {"api": {"nodes": 30, "workers": 4, "latency": "100 ms"}}
+PUBLISH = {"service": "web", "calls": ["jobs"]}
+RARE_USERS = {"users": 3, "think_time": "100 s", "service": "worker"}
+REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
+IN_REGIONS = {
+    "regions": REGIONS,
+    "round_trips": [{"between": [REGIONS[i - 1], REGIONS[i]], "seconds": "0.001 ms"} for i in range(3)],
+}
+
+
+def kafka(partitions):
+    return {"system": "kafka", "nodes": 9, "partitions": partitions}
+
+
+def plan_of(requests, queue, worker, services=(), **tables):
+    services = {"web": WEB, "worker": {"nodes": 6, "latency": "20 ms"} | worker} | dict(services)
+    queue = queue | {"consumer": "worker"} | ({"span": "stretched"} if tables else {})
+    return Plan.of(requests=requests, services=services, queues={"jobs": queue}, **tables)
+
+
+@pytest.mark.parametrize("calls", [RARE_USERS, {"rate": 0.03, "service": "worker"}], ids=["users", "rate"])
+@pytest.mark.parametrize("tables", [{}, IN_REGIONS], ids=["one region", "three regions"])
+@pytest.mark.parametrize(
+    ("worker", "partitions"),
+    [({"workers": 2, "threads": 2}, 12), ({"workers": 4, "threads": 1}, 6), ({"workers": 4}, 6)],
+)
+def test_rare_direct_calls_do_not_change_the_wait_in_a_partition(worker, partitions, tables, calls):
+    """Each partition is an M/M/1 queue with 25 of 50 messages/s."""
+    plan = plan_of({"page": PUBLISH | {"rate": 25 * partitions}, "call": calls}, kafka(partitions), worker, **tables)
+    state = SystemState(plan.system)
+    assert state.lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 25, rel=0.03)
+    assert state.utilisation("worker") == pytest.approx(0.5, rel=0.01)
+
+
+def test_a_direct_call_takes_a_free_worker_while_messages_wait_in_their_partitions():
+    """Six of the 24 workers are 80% busy with messages."""
+    requests = {"page": PUBLISH | {"rate": 240}, "call": {"rate": 20, "service": "worker"}}
+    state = SystemState(plan_of(requests, kafka(6), {"workers": 4}).system)
+    assert state.response("call").quantile(0.99) == pytest.approx(math.log(100) / 50, rel=0.02)
+    assert state.lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 10, rel=0.03)
+
+
+def test_a_message_also_waits_for_the_direct_call_that_its_reader_is_handling():
+    """M/M/1 with priority: 70% of the messages wait, at the rate of 50 - 20 per second, and are then served."""
+    requests = {"page": PUBLISH | {"rate": 120}, "call": {"rate": 90, "service": "worker"}}
+    lag = SystemState(plan_of(requests, kafka(6), {"workers": 1}).system).lag("jobs").quantile(0.99)
+    beyond_after_wait = (50 * math.exp(-30 * lag) - 30 * math.exp(-50 * lag)) / 20
+    assert 0.7 * beyond_after_wait + 0.3 * math.exp(-50 * lag) == pytest.approx(0.01, rel=0.1)
+
+
+def test_a_simulated_consumer_has_no_more_readers_than_threads():
+    """Six threads read the 24 partitions, so each is an M/M/1 queue with 25 of 50 messages/s."""
+    plan = plan_of({"page": PUBLISH | {"rate": 150}}, kafka(24), {"workers": 4, "threads": 1})
+    simulated = simulate(plan.system, calls=3e5, progress=False)
+    assert simulated.percentile("jobs", 0.99)[1] == pytest.approx(math.log(100) / 25, rel=0.1)
+    worker = simulated.components.set_index("component").loc["worker"]
+    assert [worker["utilisation"], worker["threads"]] == pytest.approx([0.125, 0.5], rel=0.03)
+
+
+@pytest.mark.parametrize(("tables", "error"), [({}, 0.05), (IN_REGIONS, 0.1)], ids=["one region", "three regions"])
+@pytest.mark.parametrize("queue", [RABBITMQ, kafka(48)], ids=["rabbitmq", "kafka"])
+def test_users_who_wait_behind_their_own_messages_get_half_of_the_capacity(queue, tables, error):
+    """Twelve workers serve 600 calls/s, and each request makes a call and a message."""
+    users = {"users": 120, "think_time": "0 s", "service": "web", "calls": ["worker", "jobs"]}
+    state = SystemState(plan_of({"page": users}, queue, {"workers": 2}, **tables).system)
+    assert state.requests["page"] == pytest.approx(300, rel=error)
+
+
+def test_users_get_what_the_messages_leave_of_a_consumer_with_threads():
+    requests = {"page": PUBLISH | {"rate": 120}, "call": {"users": 120, "think_time": "0 s", "service": "worker"}}
+    state = SystemState(plan_of(requests, kafka(24), {"workers": 2, "threads": 2}).system)
+    assert state.requests["call"] == pytest.approx(600 - 120, rel=0.05)
+
+
+USERS_PUBLISH = {"page": PUBLISH | {"users": 400, "think_time": "1 s"}}
+BESIDE_USERS = {"page": PUBLISH | {"rate": 400}, "call": RARE_USERS}
+WAITS_FOR_API = {"workers": 4, "threads": 4, "calls": ["api"]}
+
+
+@pytest.mark.parametrize(
+    ("requests", "queue", "worker", "use"),
+    [
+        (USERS_PUBLISH, kafka(6), {"workers": 4}, 8 / 6),
+        (BESIDE_USERS, kafka(6), {"workers": 4}, 8 / 6),
+        (USERS_PUBLISH, kafka(48), WAITS_FOR_API, 48 / 24),
+        (BESIDE_USERS, kafka(48), WAITS_FOR_API, 48 / 24),
+        (BESIDE_USERS, RABBITMQ, WAITS_FOR_API, 48 / 24),
+    ],
+)
+def test_messages_overload_their_consumer_although_the_plan_has_users(requests, queue, worker, use):
+    """Nobody waits for the 400 messages/s. They need 8 workers, and 48 threads if they also call the API."""
+    plan = plan_of(requests, queue, worker, API if "calls" in worker else {})
+    state = SystemState(plan.system)
+    assert state.use("worker") == pytest.approx(use, rel=0.03)
+    assert not state.is_asked_by_users("worker")
+    assert not plan.evaluate().holds
+
+
+def test_users_without_any_requests_have_no_response_time(monkeypatch):
+    monkeypatch.setattr(ClosedNetwork, "is_stuck", lambda *_: True)
+    state = SystemState(plan_of(USERS_PUBLISH, RABBITMQ, {"workers": 4}).system)
+    assert state.response("page").quantile(0.99) == math.inf
+
+
+@pytest.mark.parametrize("users", [100, 180])
+def test_users_wait_at_the_node_of_a_hot_key(users):
+    """One of six nodes gets half of the calls."""
+    db = Part("db", nodes=6, latency=Exponential(0.01), routing="key", _skew=KeySkew(0.4, 0.0))
+    system = System("Hot key", (Request("read", 0, "db", users=users, think_time=1.0),), {"db": db})
+    simulated = simulate(system, calls=3e5, progress=False).percentile("read", 0.99)[1]
+    assert SystemState(system).response("read").quantile(0.99) == pytest.approx(simulated, rel=0.12)
