@@ -186,6 +186,28 @@ def test_a_yearly_sale_can_come_a_week_early(first_day, times):
     assert firm_order(trend, 1) == pytest.approx(times * peaks.iloc[0], rel=0.12)
 
 
+@pytest.mark.parametrize(("first_day", "times"), [(2, 2), (12, 1)])
+def test_a_long_season_can_come_a_week_early(first_day, times):
+    trend, peaks, _ = forecast(
+        "2025-03-01", "2026-08-31", lambda dates: 2 ** between(dates, f"10-{first_day:02}", "11-30")
+    )
+    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.05)
+    assert firm_order(trend, 1) == pytest.approx(times * peaks.iloc[0], rel=0.12)
+
+
+@pytest.mark.parametrize(("confidence", "times"), [(0.7, 1), (0.8, 2.5)])
+def test_a_provisional_order_covers_an_early_sale_and_a_less_confident_one_does_not(confidence, times):
+    trend, peaks, _ = forecast("2024-10-01", "2026-08-31", lambda dates: 2.5 ** between(dates, "10-02", "10-11"))
+    paths = trend.paths(trend.history.first_month_ahead, 1).peak
+    assert np.quantile(paths, confidence) == pytest.approx(times * peaks.iloc[0], rel=0.12)
+
+
+@pytest.mark.parametrize(("last_day", "times"), [("10-28", 2.5), ("10-29", 1)], ids=["21 days", "22 days"])
+def test_only_a_season_of_up_to_three_weeks_can_come_in_any_month(last_day, times):
+    trend, peaks, _ = forecast("2025-03-01", "2026-03-31", lambda dates: 2.5 ** between(dates, "10-08", last_day))
+    assert firm_order(trend, 3) == pytest.approx(times * peaks.iloc[2], rel=0.12)
+
+
 def test_a_busy_weekday_that_began_after_a_sale_multiplies_it():
     def factor(dates):
         return sale(dates) * 1.6 ** ((dates.day_of_week == 2) & (dates >= "2026-02-01"))
@@ -207,6 +229,15 @@ def test_a_month_with_one_more_busy_day_is_no_season():
 
     trend, _, _ = forecast("2025-03-01", "2026-06-30", factor)
     assert not trend.short_seasons
+
+
+@pytest.mark.parametrize(("busy_days", "seasons"), [(2, 1), (3, 0)])
+def test_a_week_is_no_season_if_three_days_of_each_month_are_as_busy(busy_days, seasons):
+    def factor(dates):
+        return 2.0 ** (dates.day.isin([20, 23, 26][:busy_days]) | between(dates, "10-05", "10-14"))
+
+    trend, _, _ = forecast("2025-03-01", "2026-06-30", factor)
+    assert len(trend.short_seasons) == seasons
 
 
 def test_a_sale_at_both_ends_of_the_history_is_no_shift():
@@ -246,6 +277,36 @@ def test_two_sales_in_one_month_both_return(second_sale, first):
     paths = trend.paths(trend.history.first_month_ahead, 12).peak
     assert not trend.shifts
     assert np.median(paths.max(axis=1)) == pytest.approx(peaks.max(), rel=0.1)
+
+
+THREE_SALES = {
+    "in six weeks": [("02-24", "03-04"), ("03-12", "03-20"), ("03-27", "04-06")],
+    "in three months": [("01-13", "01-23"), ("02-09", "02-15"), ("03-05", "03-15")],
+}
+
+
+@pytest.mark.parametrize("sales", THREE_SALES)
+@pytest.mark.parametrize("heights", [(1.7, 1.7, 3), (1.7, 2.5, 2), (2.5, 1.7, 3), (3, 1.7, 1.7)])
+def test_three_sales_in_a_row_all_return(heights, sales):
+    def factor(dates):
+        spans = zip(heights, THREE_SALES[sales], strict=True)
+        return np.prod([height ** between(dates, *span) for height, span in spans], axis=0)
+
+    trend, peaks, _ = forecast("2025-05-01", "2026-11-30", factor)
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert not trend.shifts
+    assert np.median(paths, axis=0) == pytest.approx(peaks.to_numpy(), rel=0.12)
+
+
+@pytest.mark.parametrize("heights", [(1.45, 2.1, 3), (3, 2.1, 1.45)], ids=["rising", "falling"])
+def test_a_season_can_rise_or_fall_in_several_shifts(heights):
+    def factor(dates):
+        return np.select([dates.month == month for month in (1, 2, 3)], heights, 1)
+
+    trend, peaks, _ = forecast("2025-05-01", "2026-11-30", factor)
+    paths = trend.paths(trend.history.first_month_ahead, 12).peak
+    assert not trend.shifts
+    assert np.median(paths, axis=0) == pytest.approx(peaks.to_numpy(), rel=0.12)
 
 
 def divided_days(trend):

@@ -13,7 +13,10 @@ from .history import RECENT_DAYS
 from .levels import EDGE_DAYS, MAX_PAST_MONTHS, MIN_SHIFT, MONTHLY_GAPS, TYPICAL_DAY_QUANTILE, Levels
 from .months import EPOCH, first_day
 
-WEEK = 7
+DAYS_PER_WEEK = 7
+
+MAX_SEASON_MONTHS = 3
+"""The months within which an opposite change makes a jump the edge of a season."""
 
 BUSY_DAY_QUANTILE = 0.92
 """Three or more busy days in each month reach this quantile always, but the typical day only in some months."""
@@ -50,9 +53,9 @@ class DailyLoad:
     @cached_property
     def _steps(self) -> Floats:
         """How far the week from each day on is above the week before it, without what lasts up to three days."""
-        weekly = np.pad(self._logs[WEEK:] - self._logs[:-WEEK], (WEEK, 0))
-        lasting = np.median(sliding_window_view(np.pad(weekly, WEEK // 2), WEEK), axis=1)
-        return sliding_window_view(np.pad(lasting, (0, WEEK - 1)), WEEK).mean(axis=1)
+        weekly = np.pad(self._logs[DAYS_PER_WEEK:] - self._logs[:-DAYS_PER_WEEK], (DAYS_PER_WEEK, 0))
+        lasting = np.median(sliding_window_view(np.pad(weekly, DAYS_PER_WEEK // 2), DAYS_PER_WEEK), axis=1)
+        return sliding_window_view(np.pad(lasting, (0, DAYS_PER_WEEK - 1)), DAYS_PER_WEEK).mean(axis=1)
 
     def _edge(self, sign: float, first: int, last: int, default: int) -> int:
         """Return the day from `first` to `last` with the largest step up or down, or a default if none is clear."""
@@ -83,21 +86,29 @@ class DailyLoad:
         return SeasonRun(start, self._edge(-sign, max(start + 1, stop - inside), stop + outside, stop))
 
     def with_near_sales(self, run: SeasonRun) -> SeasonRun:
-        """Return a busy run with the sales in the four weeks beside it, which would pass for its ordinary load."""
+        """Return a busy run with the sales in the four weeks beside it, which would pass for its ordinary load.
+
+        Such a sale can have another beside it. The last one has the ordinary load on its far side.
+        """
         start, stop = run
-        sale = self._sale_between(start - RECENT_DAYS, start - 1)
-        if sale and self._hides(start - RECENT_DAYS, sale.start - RECENT_DAYS, self._between(sale.stop, start)):
-            start = sale.start
-        sale = self._sale_between(stop + 1, stop + RECENT_DAYS)
-        if sale and self._hides(stop, sale.stop, self._between(stop, sale.start)):
-            stop = sale.stop
+        max_days = MAX_SEASON_MONTHS * MONTHLY_GAPS[-1]
+        edge = start
+        while (sale := self._sale_between(edge - RECENT_DAYS, edge - 1)) and run.start - sale.start < max_days:
+            if self._hides(start - RECENT_DAYS, sale.start - RECENT_DAYS, self._between(sale.stop, edge)):
+                start = sale.start
+            edge = sale.start
+        edge = stop
+        while (sale := self._sale_between(edge + 1, edge + RECENT_DAYS)) and sale.stop - run.stop < max_days:
+            if self._hides(stop, sale.stop, self._between(edge, sale.start)):
+                stop = sale.stop
+            edge = sale.stop
         return SeasonRun(start, stop)
 
     def _sale_between(self, first: int, last: int) -> SeasonRun | None:
         """Return the days from a clear rise to a clear fall at least a week later, if there are any."""
-        start = self._edge(1, first, last - WEEK, last)
+        start = self._edge(1, first, last - DAYS_PER_WEEK, last)
         stop = self._edge(-1, start + 1, last, start)
-        return SeasonRun(start, stop) if stop - start >= WEEK else None
+        return SeasonRun(start, stop) if stop - start >= DAYS_PER_WEEK else None
 
     def _hides(self, beside: int, beyond: int, pause: Floats) -> bool:
         """Return whether a sale raises the typical day beside a run, and the pause between the two is ordinary.
@@ -113,18 +124,21 @@ class DailyLoad:
         offsets = [round(year * years / days) for year in range(-MAX_PAST_MONTHS // 12, MAX_PAST_MONTHS // 12 + 1)]
         others = [SeasonRun(run.start + offset, run.stop + offset) for offset in offsets if offset]
         end = len(self._logs)
-        return [run] + [self._moved(other, sign) for other in others if other.stop > 0 and other.start - WEEK < end]
+        return [run] + [
+            self._moved(other, sign) for other in others if other.stop > 0 and other.start - DAYS_PER_WEEK < end
+        ]
 
     def _moved(self, usual: SeasonRun, sign: float) -> SeasonRun:
         """Return the run of another year. It can start a week earlier or later, and last four weeks longer."""
         end = len(self._logs)
-        start = self._edge(sign, usual.start - WEEK, usual.start + WEEK, usual.start)
+        start = self._edge(sign, usual.start - DAYS_PER_WEEK, usual.start + DAYS_PER_WEEK, usual.start)
         latest = usual.stop + RECENT_DAYS
         may_go_on = 0 <= start < end < latest and sign * self._steps[start] > MIN_SHIFT
         stop = max(usual.stop, end) if may_go_on else usual.stop
-        earliest = max(start + 1, usual.stop - WEEK)
+        earliest = max(start + 1, usual.stop - DAYS_PER_WEEK)
         stop = self._edge(-sign, earliest, latest, stop)
-        return SeasonRun(start, self._edge(-sign, earliest, usual.stop + WEEK, stop))  # a later fall can be a shift
+        stop = self._edge(-sign, earliest, usual.stop + DAYS_PER_WEEK, stop)  # a later fall can be a shift
+        return SeasonRun(start, stop)
 
     def stands_out(self, run: SeasonRun, sign: float) -> bool:
         """Return whether a run has days on both sides, and its busy days clearly differ from those of one side.
@@ -143,12 +157,12 @@ class DailyLoad:
         the history begins has only its fall to show. More than that is a level shift or a spike, and stays. No day is
         moved beyond the load beside its run, so a weaker or shorter run leaves no dip.
         """
-        margin = min(max(self._row_days, 2), WEEK)  # an edge can be a little off, or lie within a row
+        margin = min(max(self._row_days, 2), DAYS_PER_WEEK)  # an edge can be a little off, or lie within a row
         starts, stops = np.transpose(runs)
         before = sign * self._typical_days(starts - margin - RECENT_DAYS, starts - margin)
         after = sign * self._typical_days(stops + margin, stops + margin + RECENT_DAYS)
         lower_side, higher_side = np.fmin(before, after), np.fmax(before, after)
-        first_weeks = sign * self._typical_days(starts, np.minimum(starts + 2 * WEEK, stops))
+        first_weeks = sign * self._typical_days(starts, np.minimum(starts + 2 * DAYS_PER_WEEK, stops))
         rises = first_weeks - np.where(np.isnan(before), after, before)
         passed = (sign * self._typical_days(starts, stops) - higher_side)[~np.isnan(after)]
         height = np.nanmax([min(rises[rises > MIN_SHIFT], default=0.0), *passed])
