@@ -91,21 +91,52 @@ def sample_with_searches(latencies, ok, start=200):
     return fit_plan(log).samples["read"]
 
 
-@pytest.mark.parametrize("start", [0, 200])
-@pytest.mark.parametrize("success_share", [0, 0.002, 0.02, 0.2])
-def test_the_errors_of_a_slow_kind_are_no_timeouts(success_share, start):
+@pytest.mark.parametrize("success_share", [0.01, 0.02, 0.2])
+def test_the_errors_of_a_slow_kind_that_begins_late_are_no_timeouts(success_share):
     rng = np.random.default_rng(0)
     latencies = rng.lognormal(np.log(0.5), 0.4, 1500)
-    assert sample_with_searches(latencies, rng.random(1500) < success_share, start).failures == 0
+    ok = rng.random(1500) < success_share
+    p99 = np.quantile(np.append(QUICK, latencies[ok]), 0.99)
+    assert sample_with_searches(latencies, ok).percentile(0.99)[0] == pytest.approx(p99, rel=0.15)
 
 
-@pytest.mark.parametrize("timeouts", [[1.0], [1.0, 1.0, 3.0], [0, 0, 0, 3.0]], ids=["one", "two", "beside errors"])
-def test_a_kind_that_never_succeeds_timed_out_if_its_failures_take_the_same_time(timeouts):
+VARIED_TIMEOUTS = {
+    "retries": lambda rng: (rng.integers(1, 6, 1500), np.full(1500, False)),
+    "a queue in the generator": lambda rng: (2 + rng.exponential(0.3, 1500), np.full(1500, False)),
+    "a few quick successes": lambda rng: (np.where(ok := rng.random(1500) < 0.01, 0.1, rng.uniform(3, 5, 1500)), ok),
+    "a few slow successes": lambda rng: (
+        np.where(ok := rng.random(1500) < 0.02, 1.5, 2) + rng.exponential(0.3, 1500),
+        ok,
+    ),
+    "beside errors": lambda rng: (
+        np.where((draw := rng.random(1500)) < 0.15, rng.uniform(5, 7, 1500), rng.lognormal(np.log(0.5), 0.3, 1500)),
+        draw > 0.98,
+    ),
+}
+
+
+@pytest.mark.parametrize("start", [0, 200])
+@pytest.mark.parametrize("name", VARIED_TIMEOUTS)
+def test_timeouts_that_vary_are_the_p99_although_their_kind_hardly_ever_succeeds(name, start):
+    latencies, ok = VARIED_TIMEOUTS[name](np.random.default_rng(0))
+    p99 = np.quantile(np.append(QUICK, latencies), 0.99)
+    assert sample_with_searches(latencies, ok, start).percentile(0.99)[0] == pytest.approx(p99, rel=0.15)
+
+
+def test_timeouts_at_low_load_count_although_a_queue_in_the_generator_delays_the_successes_too():
     rng = np.random.default_rng(0)
-    timeout = rng.choice(timeouts, 1500)
-    latencies = np.where(timeout, timeout + rng.exponential(0.005, 1500), rng.lognormal(np.log(0.5), 0.4, 1500))
+    ok = rng.random(1500) < 0.02
+    latencies = np.where(ok, 1.8, 2) + rng.exponential(1, 1500)
+    p99 = np.quantile(np.append(QUICK, latencies), 0.99)
+    assert sample_with_searches(latencies, ok, start=0).percentile(0.99)[0] == pytest.approx(p99, rel=0.15)
+
+
+@pytest.mark.parametrize("timeouts", [[1.0], [1.0, 1.0, 3.0]], ids=["one", "two"])
+def test_a_kind_that_never_succeeds_can_time_out(timeouts):
+    rng = np.random.default_rng(0)
+    latencies = rng.choice(timeouts, 1500) + rng.exponential(0.005, 1500)
     sample = sample_with_searches(latencies, np.full(1500, False))
-    assert sample.failures / sample.count[sample.ok].sum() == pytest.approx((timeout > 0).sum() / 4000, rel=0.15)
+    assert sample.failures / sample.count[sample.ok].sum() == pytest.approx(1500 / 4000, rel=0.15)
 
 
 def test_failures_that_are_slower_than_the_successes_of_their_kind_need_not_take_the_same_time():

@@ -2,13 +2,13 @@
 
 import numpy as np
 
-from .._base.arrays import Bools, Floats, Ints
+from .._base.arrays import Bools, Floats
 from .._base.lazy import scipy
 from ..units import us
 from .measurement import Measurement
-from .queueing import MIN_REQUESTS_OF_KIND
 from .saturation import MIN_SLOWDOWN
 from .sustained import rows_by_kind
+from .windows import count_before
 
 TAIL_PERCENTILES = (0.95, 0.99)
 """A timeout exceeds the second of these percentiles of the successes. Between them, failures are ordinary errors."""
@@ -16,8 +16,8 @@ TAIL_PERCENTILES = (0.95, 0.99)
 MAX_CHANCE = 0.001
 """Slow failures are timeouts if ordinary errors would be slow that often with at most this probability."""
 
-MAX_TIMER_SPREAD = 1.02
-"""Most requests that one timeout ends take the same time within this factor, as a timer fires only a little late."""
+MAX_SLOWER_SHARE = 0.75
+"""An ordinary error is slower than half of its kind's successes, and a timeout than all. This share lies between."""
 
 UNLOGGED_TIME = us
 """The lower bound that a reader gives a timeout whose log has no time."""
@@ -26,11 +26,12 @@ DEFAULT_TIMEOUT = 60.0
 """Seconds. It is the default of k6, the only tool that logs timeouts without a time."""
 
 
-def with_timeouts(requests: Measurement) -> Measurement:
+def with_timeouts(requests: Measurement, is_added: Bools | bool = False) -> Measurement:
     """Return the successes, and the failures that timed out. The latency of a timeout has no upper bound.
 
     Few logs name the cause of a failure. But ordinary errors are as quick as the successes, or quicker, so timeouts
     show as an excess of slow failures. A report's failures have no latencies of their own.
+    `is_added` marks the rows that a sample has from busier stages, where a slower kind of request may have begun.
 
     A reader marks a known timeout by a latency without an upper bound. Its logged time may be only a part of the wait,
     so it gets that of the longest timeout or success. If no such timeout has a time, the tool's default applies,
@@ -42,7 +43,8 @@ def with_timeouts(requests: Measurement) -> Measurement:
         return requests._where(requests.ok)
     low = requests.low
     is_marked = ~requests.ok & (low > 0) & np.isinf(requests.high)
-    is_timeout = is_marked | _unmarked_timeouts(requests, requests.count * ~is_marked)
+    is_excess = _slow_excess(low, requests.count * ~is_marked, requests.ok) & ~is_marked
+    is_timeout = is_marked | (is_excess & ~_errors_of_slow_kinds(requests, is_excess & is_added))
     if not is_timeout.any():
         return requests._where(requests.ok)
     longest = low[is_marked | requests.ok].max()
@@ -54,38 +56,21 @@ def with_timeouts(requests: Measurement) -> Measurement:
     return Measurement.of([rows], sample)
 
 
-def _unmarked_timeouts(requests: Measurement, count: Floats) -> Bools:
-    """Return the excess of slow failures, without the ordinary errors of kinds of request that are slow themselves."""
-    latency = requests.low
-    is_timeout = _slow_excess(latency, count, requests.ok) & (count > 0)
-    if is_timeout.any():
-        kind = requests._kind_index
-        for _, rows in rows_by_kind(kind, np.unique(kind[is_timeout])):
-            failures = rows[is_timeout[rows]]
-            if not _are_slower(latency, count, failures, rows[requests.ok[rows]]):
-                is_timeout[failures] = latency[failures] >= _timer(latency[failures], count[failures])
-    return is_timeout
+def _errors_of_slow_kinds(requests: Measurement, is_failure: Bools) -> Bools:
+    """Return those of some failures that took about as long as the successes of their own kind of request.
 
-
-def _are_slower(latency: Floats, count: Floats, failures: Ints, successes: Ints) -> bool:
-    """Return whether most of some failures took longer than the p99 of some successes, if those are enough."""
-    if count[successes].sum() < MIN_REQUESTS_OF_KIND:
-        return False
-    p99 = np.quantile(latency[successes], TAIL_PERCENTILES[1], weights=count[successes], method="inverted_cdf")
-    return bool(np.average(latency[failures] > p99, weights=count[failures]) > 0.5)
-
-
-def _timer(latency: Floats, count: Floats) -> float:
-    """Return the first time at which half of the failures that still ran ended together; infinite if there is none.
-
-    The last few of many failures do so by chance, so they are not enough.
+    Only successes show that a kind is slow by itself. Timeouts can vary as much as errors, through retries or a queue.
     """
-    order = np.argsort(latency)
-    latency = latency[order]
-    running = np.append(np.cumsum(count[order][::-1])[::-1], 0)
-    later = np.searchsorted(latency, MAX_TIMER_SPREAD * latency, "right")
-    are_enough = later - np.arange(len(latency)) >= min(MIN_REQUESTS_OF_KIND, len(latency) / 2)
-    return float(latency[are_enough & (running[later] <= running[:-1] / 2)].min(initial=np.inf))
+    is_error = np.zeros_like(is_failure)
+    if not is_failure.any():
+        return is_error
+    latency, count, kind = requests.low, requests.count, requests._kind_index
+    for _, rows in rows_by_kind(kind, np.intersect1d(kind[is_failure], kind[requests.ok])):
+        failures, successes = rows[is_failure[rows]], rows[requests.ok[rows]]
+        quicker_successes = count_before(latency[successes], count[successes], latency[failures])
+        if np.average(quicker_successes, weights=count[failures]) <= MAX_SLOWER_SHARE * count[successes].sum():
+            is_error[failures] = latency[failures] <= MIN_SLOWDOWN * latency[successes].max()
+    return is_error
 
 
 def _slow_excess(latency: Floats, count: Floats, ok: Bools) -> Bools:
