@@ -200,6 +200,18 @@ def test_a_harmless_deletion_is_a_warning(tmp_path, old, new, options):
     assert re.search(r"^::warning.*deletes observed\.(cpu|network)", result.stdout, re.MULTILINE)
 
 
+@pytest.mark.parametrize("measurement", ['disk = "10 GB"', "iops = 500"])
+def test_an_intended_deletion_passes_although_it_ends_a_check(tmp_path, measurement):
+    old = observed(UNMEASURED, f'cpu = "25%", {measurement}')
+    assert against(tmp_path, old, UNMEASURED).exit_code == 1
+    assert against(tmp_path, old, UNMEASURED, "--allow-weaker-targets").exit_code == 0
+
+
+def test_an_intended_deletion_cannot_come_with_another_target(tmp_path):
+    new = UNMEASURED.replace("70%", "80%")
+    assert against(tmp_path, observed(UNMEASURED, 'cpu = "25%"'), new, "--allow-weaker-targets").exit_code == 1
+
+
 def test_an_intended_deletion_does_not_excuse_a_plan_that_fails_with_the_measurement(tmp_path):
     assert against(tmp_path, observed(UNMEASURED, 'cpu = "50%"'), UNMEASURED, "--allow-weaker-targets").exit_code == 1
 
