@@ -100,6 +100,12 @@ def test_the_errors_of_a_slow_kind_that_begins_late_are_no_timeouts(success_shar
     assert sample_with_searches(latencies, ok).percentile(0.99)[0] == pytest.approx(p99, rel=0.15)
 
 
+def test_some_ordinary_errors_are_slower_than_all_of_the_few_successes_of_their_kind():
+    ok = np.arange(1500) % 50 == 0
+    latencies = np.where(ok, 0.55, np.random.default_rng(0).uniform(0.3, 0.7, 1500))
+    assert sample_with_searches(latencies, ok).failures == 0
+
+
 VARIED_TIMEOUTS = {
     "retries": lambda rng: (rng.integers(1, 6, 1500), np.full(1500, False)),
     "a queue in the generator": lambda rng: (2 + rng.exponential(0.3, 1500), np.full(1500, False)),

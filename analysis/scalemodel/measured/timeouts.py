@@ -64,9 +64,12 @@ def _errors_of_slow_kinds(requests: Measurement, is_failure: Bools) -> Bools:
     is_error = np.zeros_like(is_failure)
     if not is_failure.any():
         return is_error
-    latency, count, kind = requests.low, requests.count, requests._kind_index
+    latency = requests.low
+    count = requests.count
+    kind = requests._kind_index
     for _, rows in rows_by_kind(kind, np.intersect1d(kind[is_failure], kind[requests.ok])):
-        failures, successes = rows[is_failure[rows]], rows[requests.ok[rows]]
+        failures = rows[is_failure[rows]]
+        successes = rows[requests.ok[rows]]
         quicker_successes = count_before(latency[successes], count[successes], latency[failures])
         if np.average(quicker_successes, weights=count[failures]) <= MAX_SLOWER_SHARE * count[successes].sum():
             is_error[failures] = latency[failures] <= MIN_SLOWDOWN * latency[successes].max()

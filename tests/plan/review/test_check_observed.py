@@ -207,6 +207,11 @@ def test_an_intended_deletion_passes_although_it_ends_a_check(tmp_path, measurem
     assert against(tmp_path, old, UNMEASURED, "--allow-weaker-targets").exit_code == 0
 
 
+def test_the_deleted_mix_of_a_reading_is_no_deleted_measurement(tmp_path):
+    old, new = (observed(UNMEASURED, reading) for reading in ('cpu = "10%", read_fraction = 1', 'cpu = "10%"'))
+    assert against(tmp_path, old, new).exit_code == 0
+
+
 def test_an_intended_deletion_cannot_come_with_another_target(tmp_path):
     new = UNMEASURED.replace("70%", "80%")
     assert against(tmp_path, observed(UNMEASURED, 'cpu = "25%"'), new, "--allow-weaker-targets").exit_code == 1
