@@ -147,6 +147,16 @@ def test_a_pool_collapses_only_if_its_calls_need_more_connections(rate, app, db,
     assert trial_of(state, ["GET /"]).collapsed == collapsed
 
 
+def test_users_who_fill_one_pool_do_not_collapse_another():
+    """The 195 calls/s need 3.9 of their 4 connections, and the users wait for the other pool."""
+    db = {"capacity": 200, "latency": {"read": "20 ms", "contention": 0}}
+    plan = behind_a_slow_call({"rate": 195}, 300, {"pool": 4}, **db)
+    users = {"users": 3_000, "think_time": "1 s", "service": "app", "calls": ["other"]}
+    plan = plan.replace(**{"stores.other": POSTGRESQL | {"latency": "20 ms"}, "requests.browse": users})
+    [state] = SystemState(plan.system).placements
+    assert not trial_of(state, ["GET /"]).collapsed
+
+
 @pytest.mark.parametrize("app", [APP, APP | {"pool": 4}])
 def test_a_request_with_two_calls_to_a_store_that_is_down(app):
     system = plan_of(app | {"regions": 2, "nodes": 8, "calls": ["db.write"]}).system

@@ -109,7 +109,10 @@ def _owner_of_overloaded_pool(state: NetworkState, call_rate: float) -> str:
     A slower call can hide the backlog from a percentile for hours. The busy share shows it in a short run, because
     a run also finishes the calls that wait at its end.
     """
-    loads = [load for load in state.response_times.pools.values() if _can_overflow(state, load)]
+    pools = state.response_times.pools.values()
+    # Users slow down with their calls, and may keep a pool full. A run reports only the fullest pool of an owner.
+    owners_with_users = {load.owner for load in pools if state.open_share(load.store) < 1}
+    loads = [load for load in pools if load.owner not in owners_with_users and _can_overflow(state, load)]
     if not loads:
         return ""
     duration = MAX_JOBS / 2 / call_rate
@@ -128,10 +131,10 @@ def _owner_of_overloaded_pool(state: NetworkState, call_rate: float) -> str:
 def _can_overflow(state: NetworkState, load: PoolLoad) -> bool:
     """Return whether a pool is too small for the latency that its store has under load.
 
-    That latency includes waits that the pool may prevent, so it is an upper bound. Users slow down with their calls.
+    That latency includes waits that the pool may prevent, so it is an upper bound.
     """
     store = state.system.parts[load.store]
-    if not isinstance(store.rules, ConnectedRules) or state.open_share(store.name) < 1:
+    if not isinstance(store.rules, ConnectedRules):
         return False
     lost = state.network.lost
     delays = [
