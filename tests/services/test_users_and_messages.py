@@ -124,3 +124,30 @@ def test_users_wait_at_the_node_of_a_hot_key(users):
     system = System("Hot key", (Request("read", 0, "db", users=users, think_time=1.0),), {"db": db})
     simulated = simulate(system, calls=3e5, progress=False).percentile("read", 0.99)[1]
     assert SystemState(system).response("read").quantile(0.99) == pytest.approx(simulated, rel=0.12)
+
+
+def test_a_message_beside_direct_calls_waits_for_all_its_copies():
+    plan = plan_of({"page": PUBLISH | {"rate": 20}, "call": RARE_USERS}, kafka(24), {"workers": 4})
+    system = plan.replace(**{"queues.jobs.consumer": {"to": "worker", "times": 30}}).system
+    simulated = simulate(system, calls=3e5, progress=False).percentile("jobs", 0.99)[1]
+    assert SystemState(system).lag("jobs").quantile(0.99) == pytest.approx(simulated, rel=0.1)
+
+
+def test_a_message_beside_direct_calls_times_out_in_its_partition():
+    """Each partition is an M/M/1 queue with 25 of 50 messages/s."""
+    plan = plan_of({"page": PUBLISH | {"rate": 150}, "call": RARE_USERS}, kafka(6), {"workers": 4, "timeout": "100 ms"})
+    lag = SystemState(plan.system).lag("jobs")
+    assert [lag.failed, 1 - lag.served] == pytest.approx([math.exp(-25 * 0.1)] * 2, rel=0.03)
+
+
+def test_a_filter_leaves_fewer_messages_for_the_partitions_beside_direct_calls():
+    plan = plan_of({"page": PUBLISH | {"rate": 1_500}, "call": RARE_USERS}, kafka(6), {"workers": 4})
+    state = SystemState(plan.replace(**{"queues.jobs.consumer": {"to": "worker", "share": 0.1}}).system)
+    assert state.utilisation("worker") == pytest.approx(150 / 300, rel=0.01)
+
+
+def test_simulated_readers_share_the_workers_that_their_node_has():
+    """300 messages/s keep 6 of the 24 workers busy."""
+    plan = plan_of({"page": PUBLISH | {"rate": 300}}, kafka(18), {"workers": 4, "threads": 3})
+    components = simulate(plan.system, calls=1e5, progress=False).components.set_index("component")
+    assert components["utilisation"]["worker"] == pytest.approx(0.25, rel=0.03)

@@ -13,10 +13,10 @@ import numpy as np
 
 from .components import FULL, Call, Part
 from .correlated_waits import NetworkView
-from .fork_join import dealt
-from .grid import NEVER, ServiceTime, Transform
+from .fork_join import dealt, last_of_group, likely_counts, slowest_node
+from .grid import CELLS, NEVER, NO_DELAY, ServiceTime, Transform, sums
 from .losses import call_copies
-from .outcomes import OVERLOADED, Outcome, no_faster_than
+from .outcomes import OVERLOADED, Outcome, cumulative, from_cumulative, no_faster_than
 from .queueing import isolated_queue
 from .traffic import Arrivals
 
@@ -60,18 +60,24 @@ class Readers(NamedTuple):
         """The share of its time that the busiest reader needs for messages."""
         return max(rate for rate, _ in self.rates) * self.work.mean / self.slots
 
-    def wait(self, calls: Arrivals) -> Transform:
-        """Return the transform of a message's wait for its reader, given all calls of the consumer."""
+    def response(self, calls: Arrivals, handling: Transform, copies: int) -> Transform:
+        """Return the transform of the time until the last copy of a message is handled, given all calls."""
         if self.utilisation >= FULL:
             return NEVER
         free_slots = self.number * self.slots - self.message_rate * self.work.mean
         direct_share = min(max(calls.rate - self.message_rate, 0.0) * self.work.mean / free_slots, 1.0)
-        wait = np.zeros_like(NEVER)
+        readers = sum(round(share * self.message_rate / rate) for rate, share in self.rates)  # those with a partition
+        counts = likely_counts(readers, copies)
+        responses = np.zeros((len(counts), len(NEVER)), complex)
         for rate, share in self.rates:
-            queue = isolated_queue(self.slots, rate * self.work.mean, calls.batch_sizes(self.number))
+            queue = isolated_queue(self.slots, rate * self.work.mean, calls.batch_sizes(readers))
             is_free = (1 - queue.wait_probability) * (1 - direct_share**self.slots)
-            wait += share * replace(queue, wait_probability=1 - is_free).wait(self.work)
-        return wait
+            wait = replace(queue, wait_probability=1 - is_free).wait(self.work)
+            responses += [share * wait * last_of_group(queue, self.work, handling, NO_DELAY, n) for n in counts]
+        if copies == 1:
+            return responses.sum(axis=0)
+        cdfs = np.clip([cumulative(response) for response in responses], 0.0, 1.0)
+        return from_cumulative(slowest_node(readers, copies, cdfs, counts))
 
 
 def readers_of(model: ConsumerView, part: Part) -> dict[str, Readers]:
@@ -101,8 +107,15 @@ def after_partition(model: ConsumerView, delivery: Call) -> Outcome:
     part = model.system.parts[delivery.to]
     if not (readers := readers_of(model, part)):
         return outcome
-    wait = max(readers.values(), key=lambda own: own.utilisation).wait(model.arrivals[part.name])
-    if not wait.any() or not outcome.served.any():
+    response = max(readers.values(), key=lambda own: own.utilisation).response(
+        model.arrivals[part.name],
+        model.handling_time(part).transform,
+        call_copies(delivery, part, model.nodes[part.name]),
+    )
+    if not response.any() or not outcome.served.any():
         return OVERLOADED
-    in_partition = Outcome(wait * model.handling_time(part).transform).with_probability(delivery.share)
-    return Outcome(no_faster_than(outcome, in_partition).served, outcome.failed)
+    in_partition = Outcome(response).with_timeout(part.timeout, model.width / CELLS).with_retries(part.attempts)
+    in_partition = in_partition.with_probability(delivery.share)
+    failures = [own.failed for own in (outcome, in_partition) if own.failed is not None]
+    failed = max(failures, key=lambda own: sums(own)[0], default=None)
+    return Outcome(no_faster_than(outcome, in_partition).served, failed)

@@ -226,6 +226,8 @@ def simulate_copies(
         worker_use = busy_workers / (queues * workers)
         thread_use = np.where(threads > 0, held_threads / (queues * threads), np.nan)
     for i, (name, part) in enumerate(system.parts.items()):
+        if part.rules is None and (nodes := tables.network.nodes[name]):  # a reader's workers are rounded up
+            worker_use[i] = busy_workers[i] / (nodes * part.workers)
         worker_use[i] = tables.store_utilisations.get(name, worker_use[i])
         if part._competitors and part.threads:  # a message takes a free thread in any region
             is_competitor = np.array([other in part._competitors for other in system.parts])
