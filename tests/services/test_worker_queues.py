@@ -10,10 +10,11 @@ from scipy import linalg, stats
 
 from scalemodel.latency import Constant, Exponential, Uniform
 from scalemodel.plan import Plan
-from scalemodel.services import fork_join
+from scalemodel.services import Part, Request, System, fork_join
 from scalemodel.services.correlated_waits import _arrivals_during_service, over_random_nodes, total_waits
 from scalemodel.services.finite_source import finite_source_queue, thread_queue
 from scalemodel.services.grid import CELLS, discretize, from_masses, masses, sums
+from scalemodel.services.key_skew import KeySkew
 from scalemodel.services.outcomes import Outcome, all_of, all_of_identical
 from scalemodel.services.queueing import (
     OpenRequests,
@@ -296,3 +297,41 @@ def test_users_keep_all_threads_busy_if_each_has_a_worker():
     """In a closed network of 6 equal queues, 120 users get 120 / 125 of the capacity."""
     state = with_thread_per_worker({"users": 120, "think_time": "0 s"})
     assert state.requests["page"] == pytest.approx(300 * 120 / 125, rel=0.05)
+
+
+def called_service(load, calls, **service):
+    services = {
+        "web": {"nodes": 9, "capacity": 100_000, "latency": "0.01 ms"},
+        "api": {"nodes": 6, "workers": 2, "latency": "20 ms"} | service,
+    }
+    return SystemState(Plan.of(requests={"page": load | {"service": "web", "calls": calls}}, services=services).system)
+
+
+@pytest.mark.parametrize(
+    ("rate", "calls", "service"),
+    [(5, [{"to": "api", "times": 50}], {}), (16, ["api"] * 5, {"nodes": 1}), (450, ["api"], {"capacity": 90})],
+    ids=["parallel calls", "repeated calls", "a lower capacity"],
+)
+def test_a_thread_for_each_worker_changes_nothing_in_a_service_without_calls(rate, calls, service):
+    """Its calls are served in the same order and at the same times."""
+    limited, unlimited = (
+        called_service({"rate": rate}, calls, **service, **threads).response("page").quantile(0.99)
+        for threads in ({"threads": 2}, {})
+    )
+    assert limited == pytest.approx(unlimited, rel=0.03)
+
+
+def test_threads_do_not_hide_the_wait_at_a_hot_key():
+    """One of six nodes gets half of the calls."""
+    db = Part("db", nodes=6, workers=2, latency=Exponential(0.01), routing="key", _skew=KeySkew(0.4, 0.0))
+    limited, unlimited = (
+        SystemState(System("Hot key", (Request("read", 320, "db"),), {"db": part})).response("read").quantile(0.99)
+        for part in (replace(db, threads=2), db)
+    )
+    assert limited == pytest.approx(unlimited, rel=0.03)
+
+
+@pytest.mark.parametrize(("service", "capacity"), [({"threads": 4}, 600), ({"threads": 2, "capacity": 70}, 420)])
+def test_users_get_no_more_than_the_capacity_of_nodes_with_threads(service, capacity):
+    state = called_service({"users": 900, "think_time": "1 s"}, ["api"], routing="random", **service)
+    assert 0.93 * capacity < state.requests["page"] <= capacity

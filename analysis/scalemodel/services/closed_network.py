@@ -19,11 +19,11 @@ from .._base.special import root
 from .burstiness import scv_of, service_scv
 from .components import FULL, Part, System
 from .finite_source import FiniteSourceQueue, finite_source_queue, thread_queue
-from .grid import NEVER, NO_DELAY, ServiceTime, Transform, discretize, sums
+from .grid import ServiceTime, Transform, discretize, sums
 from .network import Network
 from .pools import PoolLoad
 from .queueing import WorkerQueue, isolated_queue
-from .response_times import ResponseTimes, SharedResults
+from .response_times import OCCUPANCY_TOLERANCE, ResponseTimes, SharedResults
 from .store_calls import store_use
 from .traffic import Arrivals, arrivals
 from .users import MIN_CYCLE_SECONDS, ArrivalSource, Callers, users_at
@@ -300,8 +300,7 @@ class ClosedResponseTimes(ResponseTimes):
         """Return the transform of the wait for a worker."""
         if part.name not in self._waits and self.utilisation(part) >= FULL and self.keeps_up(part):
             work = self.occupied(part)
-            waits = (share * queue.wait(work) for share, queue in self.queues(part))
-            self._waits[part.name] = NO_DELAY if self._threads_prevent_queueing(part) else sum(waits, NEVER)
+            self._waits[part.name] = np.sum([share * queue.wait(work) for share, queue in self.queues(part)], axis=0)
         return super().worker_wait(part)
 
     def _shortened(self, wait: Transform, factor: float) -> Transform:
@@ -320,13 +319,16 @@ class ClosedResponseTimes(ResponseTimes):
         for step in (*part.calls, *(step for _, steps in self.request_calls(part) for step in steps)):
             reached |= self.reached(step)
         utilisations = {name: self.utilisation(self.system.parts[name]) for name in reached}
-        if self._threads_prevent_queueing(part):
+        if self._threads_prevent_queueing(part) and part.occupied < 1 + OCCUPANCY_TOLERANCE:
             utilisations[part.name] *= NEGLIGIBLE_SHARE  # its own workers are no bottleneck
         busiest = self.system.parts[max(utilisations, key=utilisations.__getitem__)]
         bottleneck_seconds = utilisations[busiest.name] / float(calls.sum())  # one node may use all of it
+        if busiest.name == part.name:  # but it has only its own workers
+            bottleneck_seconds *= groups
         if math.isinf(bottleneck_seconds):
             return None  # the busiest component has no nodes, so threads are held forever
-        bottleneck_wait = reached[busiest.name] * self.mean(self.worker_wait(busiest))
+        never_waits = busiest.name == part.name and self._threads_prevent_queueing(part)
+        bottleneck_wait = 0.0 if never_waits else reached[busiest.name] * self.mean(self.worker_wait(busiest))
         scv = holding_time.scv if bottleneck_seconds * threads * groups < holding_time.mean else service_scv(busiest)
         previous_seconds = self._mean_times.get((part.name, "thread"), holding_time.mean)
 

@@ -148,7 +148,7 @@ class NetworkState:
         if name in model._threaded_consumers:
             return self.held(name) > self.utilisation(name)
         threads = part.threads * max(self.network.nodes[name], 1)
-        waiting_share = self.arrivals[name].rate * model.mean(model.wait(part)) / threads
+        waiting_share = self.arrivals[name].rate * model.mean(model.wait_in_thread(part)) / threads
         return self.held(name) - waiting_share > self.utilisation(name)
 
     def response(self, request: str) -> ResponseTime:

@@ -232,7 +232,9 @@ class ResponseTimes:
             self._single_calls[part.name] = outcome
         return self._single_calls[part.name]
 
-    def _node(self, part: Part, extra_steps: Steps = (), latency: Latency | None = None) -> Outcome:
+    def _node(
+        self, part: Part, extra_steps: Steps = (), latency: Latency | None = None, *, has_thread: bool = False
+    ) -> Outcome:
         """Return the outcome of a call to a component that makes `extra_steps` after its own calls."""
         if not self.nodes[part.name]:
             return Outcome(NEVER, NO_DELAY)
@@ -240,7 +242,8 @@ class ResponseTimes:
         downstream = downstream.with_probability(miss_ratio(part, part.name in self.cold))
         if part.name in self._instant:
             return downstream
-        wait_transform = self._thread_wait(part) * self.wait(part)  # a product of transforms adds the two waits
+        # A product of transforms adds the two waits.
+        wait_transform = self.wait_in_thread(part) if has_thread else self._thread_wait(part) * self.wait(part)
         is_overloaded = not wait_transform.any()  # no wait ever ends
         if is_overloaded:
             return OVERLOADED
@@ -397,9 +400,7 @@ class ResponseTimes:
             elif self._blocking_factor(part) * self.utilisation(part) >= FULL:
                 self._waits[part.name] = NEVER
             elif part.rules is None and (
-                never_queues(self.system, self.nodes, part)
-                or self._pools_prevent_queueing(part)
-                or self._threads_prevent_queueing(part)
+                never_queues(self.system, self.nodes, part) or self._pools_prevent_queueing(part)
             ):
                 self._waits[part.name] = NO_DELAY
             else:
@@ -519,8 +520,13 @@ class ResponseTimes:
 
     def _threads_prevent_queueing(self, part: Part) -> bool:
         """Return whether each thread has a worker to itself, so that a call waits only for the thread."""
-        has_worker_per_thread = 0 < (part.threads or 0) <= part.workers and part.occupied < 1 + OCCUPANCY_TOLERANCE
-        return has_worker_per_thread and part.name not in self._threaded_consumers
+        has_worker_per_thread = 0 < (part.threads or 0) <= part.workers
+        return has_worker_per_thread and part.rules is None and part.name not in self._threaded_consumers
+
+    def wait_in_thread(self, part: Part) -> Transform:
+        """Return the transform of the wait for a worker during which a call holds a thread."""
+        wait = self.wait(part)
+        return NO_DELAY if wait.any() and self._threads_prevent_queueing(part) else wait
 
     def _consumer_thread_wait(self, part: Part) -> Transform:
         if self.held(part) >= FULL:
@@ -533,7 +539,11 @@ class ResponseTimes:
         return sum(waits, np.zeros_like(NEVER))
 
     def _thread_wait(self, part: Part) -> Transform:
-        """Return the transform of the wait for a thread, whose service time is the whole response time."""
+        """Return the transform of the wait for a thread, whose service time is the whole response time.
+
+        If each thread has a worker, a call waits only once. The queue of the workers knows batches and hot keys, so
+        it stays, and this is what the threads add to it.
+        """
         if part.threads is None or not self.nodes[part.name]:
             return NO_DELAY
         if part.name in self._threaded_consumers:
@@ -546,14 +556,17 @@ class ResponseTimes:
                 mean = self.shared.held.setdefault(copy.name, self.mean(response))
                 holding_time = from_masses(masses(response), self._step, mean)
                 queue = self._thread_queue(copy, holding_time)
-                self._thread_waits[copy.name] = queue.wait(holding_time) if queue else NEVER
+                wait = queue.wait(holding_time) if queue else NEVER
+                if queue and self._threads_prevent_queueing(copy) and self.wait(copy).any():
+                    wait = wait_beyond(wait, self.wait(copy))
+                self._thread_waits[copy.name] = wait
         return self._thread_waits[part.name]
 
     def _time_in_thread(self, part: Part) -> Transform:
         request_steps = self.request_calls(part)
-        response = (1 - sum(share for share, _ in request_steps)) * self._node(part).completed
+        response = (1 - sum(share for share, _ in request_steps)) * self._node(part, has_thread=True).completed
         for share, steps in request_steps:
-            response = response + share * self._node(part, steps).completed
+            response = response + share * self._node(part, steps, has_thread=True).completed
         return response
 
     def _thread_queue(self, part: Part, holding_time: ServiceTime) -> WorkerQueue | None:
