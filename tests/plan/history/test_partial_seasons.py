@@ -5,6 +5,8 @@ import pandas as pd
 import pytest
 
 from scalemodel.plan.history.history import History
+from scalemodel.plan.history.levels import Levels
+from scalemodel.plan.history.season_days import DailyLoad, SeasonRun
 from scalemodel.plan.history.trend import Trend, TrendWithoutSpikes
 
 
@@ -186,13 +188,11 @@ def test_a_yearly_sale_can_come_a_week_early(first_day, times):
     assert firm_order(trend, 1) == pytest.approx(times * peaks.iloc[0], rel=0.12)
 
 
-@pytest.mark.parametrize(("first_day", "times"), [(2, 2), (12, 1)])
-def test_a_long_season_can_come_a_week_early(first_day, times):
-    trend, peaks, _ = forecast(
-        "2025-03-01", "2026-08-31", lambda dates: 2 ** between(dates, f"10-{first_day:02}", "11-30")
-    )
-    assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.05)
-    assert firm_order(trend, 1) == pytest.approx(times * peaks.iloc[0], rel=0.12)
+@pytest.mark.parametrize("months", [[10], [10, 11, 12]], ids=["month", "quarter"])
+def test_a_busy_month_or_quarter_is_not_ordered_for_the_month_before(months):
+    trend, peaks, _ = forecast("2025-03-01", "2026-08-31", lambda dates: 2.0 ** dates.month.isin(months))
+    assert firm_order(trend, 1) == pytest.approx(peaks.iloc[0], rel=0.12)
+    assert firm_order(trend, 2) == pytest.approx(peaks.iloc[1], rel=0.12)
 
 
 @pytest.mark.parametrize(("confidence", "times"), [(0.7, 1), (0.8, 2.5)])
@@ -298,15 +298,25 @@ def test_three_sales_in_a_row_all_return(heights, sales):
     assert np.median(paths, axis=0) == pytest.approx(peaks.to_numpy(), rel=0.12)
 
 
-@pytest.mark.parametrize("heights", [(1.45, 2.1, 3), (3, 2.1, 1.45)], ids=["rising", "falling"])
-def test_a_season_can_rise_or_fall_in_several_shifts(heights):
+@pytest.mark.parametrize("own_sale", [0, -1], ids=["first", "last"])
+@pytest.mark.parametrize(("starts", "joined"), [((100, 125, 150), True), (range(100, 251, 25), False)])
+def test_a_row_of_sales_is_one_run_if_it_ends_within_three_months(starts, joined, own_sale):
     def factor(dates):
-        return np.select([dates.month == month for month in (1, 2, 3)], heights, 1)
+        return 2.0 ** np.isin(np.arange(len(dates)), np.add.outer(starts, np.arange(18)))
+
+    trend, _, _ = forecast("2025-05-01", "2026-11-30", factor)
+    own = SeasonRun(starts[own_sale], starts[own_sale] + 18)
+    run = DailyLoad(Levels(trend.history)).with_near_sales(own)
+    assert run == pytest.approx((starts[0], starts[-1] + 18) if joined else own, abs=2)
+
+
+def test_a_launch_that_fades_over_months_does_not_return():
+    def factor(dates):
+        return np.select([dates >= f"2026-{month:02}-01" for month in (4, 3, 2, 1)], [1.3, 1.7, 2.3, 3], 1)
 
     trend, peaks, _ = forecast("2025-05-01", "2026-11-30", factor)
-    paths = trend.paths(trend.history.first_month_ahead, 12).peak
-    assert not trend.shifts
-    assert np.median(paths, axis=0) == pytest.approx(peaks.to_numpy(), rel=0.12)
+    assert not trend.short_seasons
+    assert firm_order(trend, 3) == pytest.approx(peaks.iloc[2], rel=0.12)
 
 
 def divided_days(trend):

@@ -72,13 +72,16 @@ class ReturningSeasons:
             highest.append(self._busy_rows[is_near].max())
         return self._ahead(np.array(highest), months, future, -np.inf)
 
+    @property
+    def _sales(self) -> list[PastSeason]:
+        return [past for past in self.seasons if past.is_sale]
+
     def early_sales(self, future: Ints) -> Floats:
-        """Return the `highest_days` of busy seasons that come a week early, as Black Friday can."""
+        """Return the `highest_days` of sales that come a week early, as Black Friday can."""
         history = self.recorded.history
-        shows_weeks = history.step <= DAYS_PER_WEEK * days  # a row per month does not show when a season started
-        is_busy = np.isfinite(self._busy_rows) & shows_weeks
-        months = np.array([month_of(date_of(day - DAYS_PER_WEEK)) for day in history.days[is_busy]])
-        return self._ahead(self._busy_rows[is_busy], months, future, -np.inf)
+        is_sale = sum((past.lifts for past in self._sales), np.zeros(len(history.days))) > MIN_SHIFT
+        months = np.array([month_of(date_of(day - DAYS_PER_WEEK)) for day in history.days[is_sale]])
+        return self._ahead(self._busy_rows[is_sale], months, future, -np.inf)
 
     def undated_sales(self, future: Ints) -> Floats:
         """Return the `highest_days` of sales that were seen once, with a row for each past month that can be repeated.
@@ -88,8 +91,8 @@ class ReturningSeasons:
         months = self.ordinary.months
         first = self.recorded.history.first_month_ahead
         sales = np.full((len(months), len(future)), -np.inf)
-        for season, _, lifts, is_sale in self.seasons:
-            if is_sale and not season.is_repeated:
+        for season, _, lifts, _ in self._sales:
+            if not season.is_repeated:
                 is_before = future < first + (season.months.start - first) % 12
                 sales[np.ix_(months == season.months.start, is_before)] = self._busy_rows[lifts > 0].max()
         return sales

@@ -14,7 +14,7 @@ from .levels import MIN_SHIFT, Levels
 from .season_days import DAYS_PER_WEEK, MAX_SEASON_MONTHS, DailyLoad, SeasonRun
 
 MAX_SALE_DAYS = 3 * DAYS_PER_WEEK
-"""A longer busy season is no sale. Even if it was seen only once, it is not expected in other months."""
+"""A longer busy season is no sale. It is expected only in its own months."""
 
 MAX_SEARCHES = 8
 """A bound on the work. Each search divides out a part of the seasons, and a few leave nothing to find."""
@@ -45,11 +45,6 @@ def _undoes(first: float, second: float) -> bool:
     return first != 0 and 0.5 <= -second / first <= 2
 
 
-def _seen_once(levels: Levels) -> set[int]:
-    """Return the months whose change no other year can confirm or refute."""
-    return {month for month in levels.changes if sum((other - month) % 12 == 0 for other in levels.changes) == 1}
-
-
 def _candidates(levels: Levels) -> list[ShortSeason]:
     """Return the months between two opposite changes that recur, or that explain a shift which no year refutes.
 
@@ -58,7 +53,7 @@ def _candidates(levels: Levels) -> list[ShortSeason]:
     the same months of the next year.
     """
     left = dict(levels.changes)
-    seen_once = _seen_once(levels)
+    seen_once = {month for month in left if sum((other - month) % 12 == 0 for other in left) == 1}
     pairs = sorted(
         (not (levels.recurs(start) and levels.recurs(end)), end - start, left[start] < 0, start, end)
         for start, end in combinations(left, 2)
@@ -93,26 +88,13 @@ def _cut_candidates(levels: Levels) -> list[ShortSeason]:
     ]
 
 
-def _stepped_candidates(levels: Levels) -> list[ShortSeason]:
-    """Return the busy months that were seen once, and rose or fell in several shifts, as sales of unequal height do."""
-    shifts = levels.shifts
-    seasons = []
-    for start, end in combinations(sorted(_seen_once(levels) & set(shifts)), 2):
-        heights = np.cumsum([levels.changes.get(month, 0.0) for month in range(start, end + 1)])
-        top = float(heights.max())
-        is_stepped = not _undoes(shifts[start], shifts[end]) and _undoes(top, heights[-1] - top)
-        if is_stepped and end - start <= MAX_SEASON_MONTHS and shifts[start] > 0 > shifts[end]:
-            seasons.append(ShortSeason(range(start, end), top, is_repeated=False, explains_shift=True))
-    return seasons
-
-
-def _confirmed(levels: Levels, candidates: list[ShortSeason]) -> list[PastSeason]:
+def _confirmed(levels: Levels) -> list[PastSeason]:
     """Return the candidates that the days show. None unless one explains a shift: the trend has the other seasons."""
     if np.ptp(levels.months) < 12 or not levels.shifts:
         return []
     load = DailyLoad(levels)
     confirmed = []
-    for season in candidates:
+    for season in _candidates(levels) + _cut_candidates(levels):
         sign = np.sign(season.height)
         run = load.run(season.months, sign)
         runs = load.in_each_year(load.with_near_sales(run) if sign > 0 else run, sign)
@@ -125,14 +107,12 @@ def _confirmed(levels: Levels, candidates: list[ShortSeason]) -> list[PastSeason
 def divided_out(recorded: Levels) -> tuple[Levels, list[PastSeason]]:
     """Return the months without their short seasons, and those seasons in the order of their start.
 
-    One season can hide another, or a higher part of itself, so what remains is searched again. Several shifts count as
-    one edge only if no pair of changes explains them, or a launch before a sale would become a part of the sale.
+    One season can hide another, or a higher part of itself, so what remains is searched again.
     """
     ordinary = recorded
     seasons: dict[range, PastSeason] = {}
     for _ in range(MAX_SEARCHES):
-        new_seasons = _confirmed(ordinary, _candidates(ordinary) + _cut_candidates(ordinary))
-        new_seasons = new_seasons or _confirmed(ordinary, _stepped_candidates(ordinary))
+        new_seasons = _confirmed(ordinary)
         if not new_seasons:
             break
         seasons = {past.season.months: past for past in new_seasons} | seasons
