@@ -91,19 +91,26 @@ def sample_with_searches(latencies, ok, start=200):
     return fit_plan(log).samples["read"]
 
 
-@pytest.mark.parametrize("success_share", [0.01, 0.02, 0.2])
-def test_the_errors_of_a_slow_kind_that_begins_late_are_no_timeouts(success_share):
+def test_the_errors_of_a_slow_kind_that_begins_late_and_often_succeeds_are_no_timeouts():
     rng = np.random.default_rng(0)
     latencies = rng.lognormal(np.log(0.5), 0.4, 1500)
-    ok = rng.random(1500) < success_share
+    ok = rng.random(1500) < 0.2
     p99 = np.quantile(np.append(QUICK, latencies[ok]), 0.99)
     assert sample_with_searches(latencies, ok).percentile(0.99)[0] == pytest.approx(p99, rel=0.15)
 
 
-def test_some_ordinary_errors_are_slower_than_all_of_the_few_successes_of_their_kind():
-    ok = np.arange(1500) % 50 == 0
-    latencies = np.where(ok, 0.55, np.random.default_rng(0).uniform(0.3, 0.7, 1500))
-    assert sample_with_searches(latencies, ok).failures == 0
+def test_a_timeout_that_cuts_off_the_tail_of_a_late_kind_is_the_p99_beside_more_errors():
+    rng = np.random.default_rng(0)
+    latencies = rng.lognormal(np.log(0.5), 0.4, 1500).clip(max=0.8)
+    ok = (latencies < 0.8) & (rng.random(1500) < 0.02)
+    assert sample_with_searches(latencies, ok).percentile(0.99)[0] == pytest.approx(0.8)
+
+
+def test_timeouts_of_a_late_kind_count_although_its_few_successes_needed_as_many_retries():
+    rng = np.random.default_rng(0)
+    ok = rng.random(1500) < 0.02
+    latencies = rng.integers(1, 4, 1500) - ok * rng.uniform(0, 0.5, 1500)
+    assert sample_with_searches(latencies, ok).percentile(0.99)[0] == pytest.approx(3)
 
 
 VARIED_TIMEOUTS = {

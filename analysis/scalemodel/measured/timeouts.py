@@ -7,17 +7,12 @@ from .._base.lazy import scipy
 from ..units import us
 from .measurement import Measurement
 from .saturation import MIN_SLOWDOWN
-from .sustained import rows_by_kind
-from .windows import count_before
 
 TAIL_PERCENTILES = (0.95, 0.99)
 """A timeout exceeds the second of these percentiles of the successes. Between them, failures are ordinary errors."""
 
 MAX_CHANCE = 0.001
 """Slow failures are timeouts if ordinary errors would be slow that often with at most this probability."""
-
-MAX_SLOWER_SHARE = 0.75
-"""An ordinary error is slower than half of its kind's successes, and a timeout than all. This share lies between."""
 
 UNLOGGED_TIME = us
 """The lower bound that a reader gives a timeout whose log has no time."""
@@ -26,12 +21,11 @@ DEFAULT_TIMEOUT = 60.0
 """Seconds. It is the default of k6, the only tool that logs timeouts without a time."""
 
 
-def with_timeouts(requests: Measurement, is_added: Bools | bool = False) -> Measurement:
+def with_timeouts(requests: Measurement) -> Measurement:
     """Return the successes, and the failures that timed out. The latency of a timeout has no upper bound.
 
     Few logs name the cause of a failure. But ordinary errors are as quick as the successes, or quicker, so timeouts
     show as an excess of slow failures. A report's failures have no latencies of their own.
-    `is_added` marks the rows that a sample has from busier stages, where a slower kind of request may have begun.
 
     A reader marks a known timeout by a latency without an upper bound. Its logged time may be only a part of the wait,
     so it gets that of the longest timeout or success. If no such timeout has a time, the tool's default applies,
@@ -43,8 +37,7 @@ def with_timeouts(requests: Measurement, is_added: Bools | bool = False) -> Meas
         return requests._where(requests.ok)
     low = requests.low
     is_marked = ~requests.ok & (low > 0) & np.isinf(requests.high)
-    is_excess = _slow_excess(low, requests.count * ~is_marked, requests.ok) & ~is_marked
-    is_timeout = is_marked | (is_excess & ~_errors_of_slow_kinds(requests, is_excess & is_added))
+    is_timeout = is_marked | _timeouts(low, requests.count * ~is_marked, requests.ok)
     if not is_timeout.any():
         return requests._where(requests.ok)
     longest = low[is_marked | requests.ok].max()
@@ -56,27 +49,7 @@ def with_timeouts(requests: Measurement, is_added: Bools | bool = False) -> Meas
     return Measurement.of([rows], sample)
 
 
-def _errors_of_slow_kinds(requests: Measurement, is_failure: Bools) -> Bools:
-    """Return those of some failures that took about as long as the successes of their own kind of request.
-
-    Only successes show that a kind is slow by itself. Timeouts can vary as much as errors, through retries or a queue.
-    """
-    is_error = np.zeros_like(is_failure)
-    if not is_failure.any():
-        return is_error
-    latency = requests.low
-    count = requests.count
-    kind = requests._kind_index
-    for _, rows in rows_by_kind(kind, np.intersect1d(kind[is_failure], kind[requests.ok])):
-        failures = rows[is_failure[rows]]
-        successes = rows[requests.ok[rows]]
-        quicker_successes = count_before(latency[successes], count[successes], latency[failures])
-        if np.average(quicker_successes, weights=count[failures]) <= MAX_SLOWER_SHARE * count[successes].sum():
-            is_error[failures] = latency[failures] <= MIN_SLOWDOWN * latency[successes].max()
-    return is_error
-
-
-def _slow_excess(latency: Floats, count: Floats, ok: Bools) -> Bools:
+def _timeouts(latency: Floats, count: Floats, ok: Bools) -> Bools:
     """Return the slowest failures, as many as exceed the share of failures among slightly quicker requests."""
     order = np.flatnonzero(ok)[np.argsort(latency[ok], kind="stable")]
     ranks = np.cumsum(count[order])
