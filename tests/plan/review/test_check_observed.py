@@ -212,9 +212,16 @@ def test_the_deleted_mix_of_a_reading_is_no_deleted_measurement(tmp_path):
     assert against(tmp_path, old, new).exit_code == 0
 
 
-def test_an_intended_deletion_cannot_come_with_another_target(tmp_path):
-    new = UNMEASURED.replace("70%", "80%")
-    assert against(tmp_path, observed(UNMEASURED, 'cpu = "25%"'), new, "--allow-weaker-targets").exit_code == 1
+@pytest.mark.parametrize(
+    ("reading", "limit"),
+    [('cpu = "25%"', "80%"), ('cpu = "25%", disk = "10 GB"', "69%")],
+    ids=["looser", "stricter, and a check ends"],
+)
+def test_an_intended_deletion_cannot_come_with_another_target(tmp_path, reading, limit):
+    new = UNMEASURED.replace("70%", limit)
+    result = against(tmp_path, observed(UNMEASURED, reading), new, "--allow-weaker-targets")
+    assert result.exit_code == 1
+    assert "misleads" in result.stdout
 
 
 def test_an_intended_deletion_does_not_excuse_a_plan_that_fails_with_the_measurement(tmp_path):
