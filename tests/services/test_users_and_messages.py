@@ -151,3 +151,9 @@ def test_simulated_readers_share_the_workers_that_their_node_has():
     plan = plan_of({"page": PUBLISH | {"rate": 300}}, kafka(18), {"workers": 4, "threads": 3})
     components = simulate(plan.system, calls=1e5, progress=False).components.set_index("component")
     assert components["utilisation"]["worker"] == pytest.approx(0.25, rel=0.03)
+
+
+def test_a_consumer_with_direct_calls_has_no_more_readers_than_threads():
+    """Six threads read the 24 partitions, so each is an M/M/1 queue with 25 of 50 messages/s."""
+    plan = plan_of({"page": PUBLISH | {"rate": 150}, "call": RARE_USERS}, kafka(24), {"workers": 4, "threads": 1})
+    assert SystemState(plan.system).lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 25, rel=0.03)
