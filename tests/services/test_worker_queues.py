@@ -335,3 +335,27 @@ def test_threads_do_not_hide_the_wait_at_a_hot_key():
 def test_users_get_no_more_than_the_capacity_of_nodes_with_threads(service, capacity):
     state = called_service({"users": 900, "think_time": "1 s"}, ["api"], routing="random", **service)
     assert 0.93 * capacity < state.requests["page"] <= capacity
+
+
+@pytest.mark.parametrize(("workers", "threads"), [(1, 2), (2, 3), (2, 4), (4, 6)])
+def test_a_few_spare_threads_are_enough_for_a_service_without_calls(workers, threads):
+    """No worker is idle while a call waits, so the threads do not change the response times."""
+    service = {"nodes": 6, "workers": workers, "latency": "20 ms"}
+    requests = {"page": {"rate": 0.85 * 6 * workers * 50, "service": "web"}}
+    limited, unlimited = (
+        SystemState(Plan.of(requests=requests, services={"web": service | keys}).system)
+        for keys in ({"threads": threads}, {})
+    )
+    assert limited.threads("web") < 0.85
+    assert limited.response("page").quantile(0.99) == pytest.approx(unlimited.response("page").quantile(0.99), rel=0.05)
+
+
+@pytest.mark.parametrize("routing", ["round robin", "least"])
+def test_two_threads_cannot_keep_a_worker_busy_if_they_also_wait_for_a_call(routing):
+    """With equal times for the work and the call, the worker is at most 80% busy (M/M/1//2)."""
+    services = {
+        "web": {"nodes": 6, "workers": 1, "threads": 2, "latency": "20 ms", "routing": routing, "calls": ["api"]},
+        "api": {"nodes": 6, "workers": 64, "latency": "20 ms"},
+    }
+    plan = Plan.of(requests={"page": {"rate": 0.85 * 6 * 50, "service": "web"}}, services=services)
+    assert SystemState(plan.system).threads("web") > 1

@@ -221,6 +221,10 @@ class ResponseTimes:
             return OVERLOADED
         return Outcome(self._slowest_copy(part, Call(part.name, times=call.times), NO_DELAY, latency))
 
+    def open_share(self, part: Part) -> float:
+        """Return the share of a component's calls whose rate does not fall when they are slow."""
+        return 1.0
+
     def random_share(self, part: Part) -> float:
         """Return the share of a store's load at which its own model, which assumes random arrivals, is evaluated."""
         return 1.0
@@ -526,7 +530,20 @@ class ResponseTimes:
     def wait_in_thread(self, part: Part) -> Transform:
         """Return the transform of the wait for a worker during which a call holds a thread."""
         wait = self.wait(part)
-        return NO_DELAY if wait.any() and self._threads_prevent_queueing(part) else wait
+        share = self._share_of_wait_without_thread(part)
+        return share + (1 - share) * wait if share and wait.any() else wait
+
+    def _share_of_wait_without_thread(self, part: Part) -> float:
+        """Return the share of a node's queue for workers that lies beyond its spare threads, for a geometric length.
+
+        A balancer's short queues do not last once all threads are taken, so their whole wait counts. The queues of
+        users are already limited by the threads.
+        """
+        if self._threads_prevent_queueing(part):
+            return 1.0
+        if not part.threads or part.rules is not None or not part._has_separate_queues or self.open_share(part) < 1:
+            return 0.0
+        return round(min(self.utilisation(part), 1.0) ** max(part.threads - part.workers, 0), 3)
 
     def _consumer_thread_wait(self, part: Part) -> Transform:
         if self.held(part) >= FULL:
@@ -541,8 +558,8 @@ class ResponseTimes:
     def _thread_wait(self, part: Part) -> Transform:
         """Return the transform of the wait for a thread, whose service time is the whole response time.
 
-        If each thread has a worker, a call waits only once. The queue of the workers knows batches and hot keys, so
-        it stays, and this is what the threads add to it.
+        With few threads, a part of the queue for workers waits for a thread instead. That queue knows batches and hot
+        keys, so it stays, and this is what the threads add to it.
         """
         if part.threads is None or not self.nodes[part.name]:
             return NO_DELAY
@@ -557,8 +574,8 @@ class ResponseTimes:
                 holding_time = from_masses(masses(response), self._step, mean)
                 queue = self._thread_queue(copy, holding_time)
                 wait = queue.wait(holding_time) if queue else NEVER
-                if queue and self._threads_prevent_queueing(copy) and self.wait(copy).any():
-                    wait = wait_beyond(wait, self.wait(copy))
+                if queue and self._share_of_wait_without_thread(copy) and self.wait(copy).any():
+                    wait = wait_beyond(wait * self.wait_in_thread(copy), self.wait(copy))
                 self._thread_waits[copy.name] = wait
         return self._thread_waits[part.name]
 
