@@ -157,3 +157,12 @@ def test_a_consumer_with_direct_calls_has_no_more_readers_than_threads():
     """Six threads read the 24 partitions, so each is an M/M/1 queue with 25 of 50 messages/s."""
     plan = plan_of({"page": PUBLISH | {"rate": 150}, "call": RARE_USERS}, kafka(24), {"workers": 4, "threads": 1})
     assert SystemState(plan.system).lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 25, rel=0.03)
+
+
+def test_a_message_beside_direct_calls_is_retried_after_a_timeout_in_its_partition():
+    requests = {"page": PUBLISH | {"rate": 150}, "call": RARE_USERS}
+    once, twice = (
+        SystemState(plan_of(requests, kafka(6), {"workers": 4, "timeout": "200 ms", "attempts": n}).system).lag("jobs")
+        for n in (1, 2)
+    )
+    assert 0 < twice.failed < 0.9 * once.failed

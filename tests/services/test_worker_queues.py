@@ -10,7 +10,7 @@ from scipy import linalg, stats
 
 from scalemodel.latency import Constant, Exponential, Uniform
 from scalemodel.plan import Plan
-from scalemodel.services import Part, Request, System, fork_join
+from scalemodel.services import Part, Request, System, fork_join, simulate
 from scalemodel.services.correlated_waits import _arrivals_during_service, over_random_nodes, total_waits
 from scalemodel.services.finite_source import finite_source_queue, thread_queue
 from scalemodel.services.grid import CELLS, discretize, from_masses, masses, sums
@@ -359,3 +359,22 @@ def test_two_threads_cannot_keep_a_worker_busy_if_they_also_wait_for_a_call(rout
     }
     plan = Plan.of(requests={"page": {"rate": 0.85 * 6 * 50, "service": "web"}}, services=services)
     assert SystemState(plan.system).threads("web") > 1
+
+
+def with_a_call(rate, call_latency, **web):
+    services = {
+        "web": {"nodes": 6, "latency": "20 ms", "calls": ["api"]} | web,
+        "api": {"nodes": 6, "workers": 64, "latency": call_latency},
+    }
+    return Plan.of(requests={"page": {"rate": rate, "service": "web"}}, services=services).system
+
+
+def test_a_call_waits_for_a_spare_thread_and_then_for_a_worker():
+    system = with_a_call(960, "20 ms", workers=4, threads=8)
+    simulated = simulate(system, calls=1e6, progress=False).percentile("page", 0.99)[1]
+    assert SystemState(system).response("page").quantile(0.99) == pytest.approx(simulated, rel=0.07)
+
+
+def test_a_thread_for_each_worker_is_too_few_if_it_also_waits_for_a_call():
+    """A thread is held for 22 ms, and a worker for 20 ms."""
+    assert SystemState(with_a_call(480, "2 ms", workers=2, threads=2)).lacks_threads("web")
