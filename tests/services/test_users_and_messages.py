@@ -166,3 +166,11 @@ def test_a_message_beside_direct_calls_is_retried_after_a_timeout_in_its_partiti
         for n in (1, 2)
     )
     assert 0 < twice.failed < 0.9 * once.failed
+
+
+def test_a_simulated_call_to_every_node_of_a_consumer_does_not_go_to_every_reader():
+    """Each of the 6 nodes gets 60 direct calls/s and 10 messages/s, which keep 1.4 of its 4 workers busy."""
+    page = PUBLISH | {"rate": 60, "calls": ["jobs", {"to": "worker", "every_node": True}]}
+    system = plan_of({"page": page}, kafka(24), {"workers": 4}).system
+    components = simulate(system, calls=1e5, progress=False).components.set_index("component")
+    assert components["utilisation"]["worker"] == pytest.approx(0.35, rel=0.03)

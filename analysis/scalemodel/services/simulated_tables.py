@@ -210,6 +210,8 @@ class SimulationTables:
             return [-1]
         nodes = self.network.nodes[call.to]
         lost_shards = call_copies(call, callee, nodes) // call.times - nodes
+        if callee.rules is None and self.pools[call.to].queues > nodes:  # a queue for each reader of partitions
+            return [-1] * (nodes + lost_shards)
         return [*range(self.pools[call.to].queues), *[-1] * lost_shards]
 
     @cached_property
