@@ -121,6 +121,32 @@ class WorkerQueue:
         return 1 - self.wait_probability + self.wait_probability * first_free * queued_work
 
 
+def share_beyond_threads(workers: int, threads: int, utilisation: float, threads_away: float) -> float:
+    """Return the share of a geometric queue for a node's workers that waits without a thread, to three digits.
+
+    It is 0 if the threads cannot keep the workers that busy, so that the whole queue shows their overload.
+    """
+    share = round(min(utilisation, 1.0) ** max(threads - workers, 0), 3)
+    return share if share and utilisation < max_utilisation(workers, threads, threads_away) else 0.0
+
+
+def max_utilisation(workers: int, threads: int, threads_away: float) -> float:
+    """Return the utilisation of a node's workers if all its threads are always taken (M/M/c//N).
+
+    `threads_away` is the mean number of threads that would wait for downstream calls if all workers were busy.
+
+    Examples
+    --------
+    >>> round(max_utilisation(1, 2, 1.0), 3), max_utilisation(2, 3, 0.0)
+    (0.8, 1.0)
+    """
+    if not threads_away:
+        return 1.0
+    busy_shares = np.minimum(np.arange(threads + 1) / workers, 1.0)
+    log_weights = np.append(0.0, np.log(np.arange(threads, 0, -1) / threads_away / busy_shares[1:]).cumsum())
+    return float(np.average(busy_shares, weights=np.exp(log_weights - log_weights.max())))
+
+
 def isolated_queue(workers: int, load: float, batch_sizes: Mapping[int, float]) -> WorkerQueue:
     """Return the queue of a group of workers that shares no load with other groups: M/G/c with batch arrivals.
 

@@ -31,6 +31,7 @@ from .queueing import (
     fresh_service_share,
     isolated_queue,
     open_requests,
+    share_beyond_threads,
 )
 from .round_robin import round_robin_queue
 from .store_calls import store_latency, store_use
@@ -534,7 +535,7 @@ class ResponseTimes:
         return share + (1 - share) * wait if share and wait.any() else wait
 
     def _share_of_wait_without_thread(self, part: Part) -> float:
-        """Return the share of a node's queue for workers that lies beyond its spare threads, for a geometric length.
+        """Return the share of a node's queue for workers that lies beyond its spare threads.
 
         A balancer's short queues do not last once all threads are taken, so their whole wait counts. The queues of
         users are already limited by the threads.
@@ -543,7 +544,8 @@ class ResponseTimes:
             return 1.0
         if not part.threads or part.rules is not None or not part._has_separate_queues or self.open_share(part) < 1:
             return 0.0
-        return round(min(self.utilisation(part), 1.0) ** max(part.threads - part.workers, 0), 3)
+        threads_away = self._mean_downstream(part) * part.node_rate
+        return share_beyond_threads(part.workers, part.threads, self.utilisation(part), threads_away)
 
     def _consumer_thread_wait(self, part: Part) -> Transform:
         if self.held(part) >= FULL:
