@@ -378,3 +378,21 @@ def test_a_call_waits_for_a_spare_thread_and_then_for_a_worker():
 def test_a_thread_for_each_worker_is_too_few_if_it_also_waits_for_a_call():
     """A thread is held for 22 ms, and a worker for 20 ms."""
     assert SystemState(with_a_call(480, "2 ms", workers=2, threads=2)).lacks_threads("web")
+
+
+@pytest.mark.parametrize(("share", "is_overloaded"), [(0.9, False), (1.02, True)])
+def test_few_threads_overload_a_node_at_the_throughput_of_its_closed_queue(share, is_overloaded):
+    """With a call of half the work, two threads keep a worker busy for 12 / 13 of the time (M/M/1//2)."""
+    services = {
+        "web": {"nodes": 6, "workers": 1, "threads": 2, "latency": "20 ms", "calls": ["api"]},
+        "api": {"nodes": 6, "workers": 64, "latency": "10 ms"},
+    }
+    plan = Plan.of(requests={"page": {"rate": share * 300 * 12 / 13, "service": "web"}}, services=services)
+    assert (SystemState(plan.system).threads("web") > 1) == is_overloaded
+
+
+def test_users_queue_at_their_node_with_round_robin_and_a_thread_per_worker():
+    services = {"web": {"nodes": 6, "workers": 2, "threads": 2, "latency": "20 ms"}}
+    system = Plan.of(requests={"page": {"users": 561, "think_time": "1 s", "service": "web"}}, services=services).system
+    simulated = simulate(system, calls=3e5, progress=False).percentile("page", 0.99)[1]
+    assert SystemState(system).response("page").quantile(0.99) == pytest.approx(simulated, rel=0.15)

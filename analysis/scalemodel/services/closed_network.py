@@ -312,13 +312,14 @@ class ClosedResponseTimes(ResponseTimes):
         calls = self._callers.calls[part.name]
         if np.isinf(self._callers.max_concurrent[part.name][calls > 0]).all():
             return super()._thread_queue(part, holding_time)
-        # A load balancer keeps the nodes in step, because they wait for the same components.
-        groups = self.nodes[part.name] if part.routing in ("random", "key") else 1
-        threads = (part.threads or 1) * self.nodes[part.name] // groups
         reached = {part.name: 1.0}
         for step in (*part.calls, *(step for _, steps in self.request_calls(part) for step in steps)):
             reached |= self.reached(step)
         utilisations = {name: self.utilisation(self.system.parts[name]) for name in reached}
+        # Round robin keeps the nodes in step only if they wait for the same, busier component.
+        is_in_step = self._in_turn(part) > 1 and max(utilisations.values()) > utilisations[part.name]
+        groups = self.nodes[part.name] if part._has_separate_queues and not is_in_step else 1
+        threads = (part.threads or 1) * self.nodes[part.name] // groups
         if self._threads_prevent_queueing(part) and part.occupied < 1 + OCCUPANCY_TOLERANCE:
             utilisations[part.name] *= NEGLIGIBLE_SHARE  # its own workers are no bottleneck
         busiest = self.system.parts[max(utilisations, key=utilisations.__getitem__)]
@@ -330,11 +331,15 @@ class ClosedResponseTimes(ResponseTimes):
         never_waits = busiest.name == part.name and self._threads_prevent_queueing(part)
         bottleneck_wait = 0.0 if never_waits else reached[busiest.name] * self.mean(self.worker_wait(busiest))
         scv = holding_time.scv if bottleneck_seconds * threads * groups < holding_time.mean else service_scv(busiest)
+        arrival_scv = 1 / min(self._in_turn(part), groups)  # calls that come in turn are more regular
+        variation = max(scv, 0.0) + arrival_scv - 1  # as in Kingman's formula, only the sum matters
         previous_seconds = self._mean_times.get((part.name, "thread"), holding_time.mean)
 
         def queue_for(seconds: float, kind: int | None = None) -> FiniteSourceQueue:
             source = self._source(part, groups, seconds, previous_seconds, math.inf)
-            return thread_queue(threads, source, kind, holding_time.mean, bottleneck_seconds, bottleneck_wait, scv)
+            return thread_queue(
+                threads, source, kind, holding_time.mean, bottleneck_seconds, bottleneck_wait, variation
+            )
 
         def residence_time(seconds: float) -> float:
             return holding_time.mean + queue_for(seconds).mean_wait(holding_time.mean, scv)
