@@ -396,3 +396,15 @@ def test_users_queue_at_their_node_with_round_robin_and_a_thread_per_worker():
     system = Plan.of(requests={"page": {"users": 561, "think_time": "1 s", "service": "web"}}, services=services).system
     simulated = simulate(system, calls=3e5, progress=False).percentile("page", 0.99)[1]
     assert SystemState(system).response("page").quantile(0.99) == pytest.approx(simulated, rel=0.15)
+
+
+def test_spare_threads_add_no_queue_for_users_with_regular_latencies():
+    """The workers are 85% busy, and a node hardly ever holds all its threads."""
+    services = {
+        "web": {"nodes": 6, "latency": {"p50": "20 ms", "p99": "30 ms"}, "workers": 4, "threads": 16, "calls": ["api"]},
+        "api": {"nodes": 3, "latency": {"p50": "10 ms", "p99": "15 ms"}, "workers": 64},
+    }
+    requests = {"page": {"users": 1035, "think_time": "1 s", "service": "web"}}
+    system = Plan.of(requests=requests, services=services).system
+    simulated = simulate(system, calls=2e5, progress=False).percentile("page", 0.99)[1]
+    assert SystemState(system).response("page").quantile(0.99) == pytest.approx(simulated, rel=0.15)

@@ -316,8 +316,10 @@ class ClosedResponseTimes(ResponseTimes):
         for step in (*part.calls, *(step for _, steps in self.request_calls(part) for step in steps)):
             reached |= self.reached(step)
         utilisations = {name: self.utilisation(self.system.parts[name]) for name in reached}
-        # Round robin keeps the nodes in step only if they wait for the same, busier component.
-        is_in_step = self._in_turn(part) > 1 and max(utilisations.values()) > utilisations[part.name]
+        # With round robin, calls queue at their node. With spare threads, the queue of its workers has that wait.
+        # And the nodes stay in step if they wait for the same, busier component.
+        waits_elsewhere = max(utilisations.values()) > utilisations[part.name]
+        is_in_step = self._in_turn(part) > 1 and (waits_elsewhere or not self._threads_prevent_queueing(part))
         groups = self.nodes[part.name] if part._has_separate_queues and not is_in_step else 1
         threads = (part.threads or 1) * self.nodes[part.name] // groups
         if self._threads_prevent_queueing(part) and part.occupied < 1 + OCCUPANCY_TOLERANCE:

@@ -126,7 +126,7 @@ def share_beyond_threads(workers: int, threads: int, utilisation: float, threads
 
     It is 0 if the threads cannot keep the workers that busy, so that the whole queue shows their overload.
     """
-    share = round(min(utilisation, 1.0) ** max(threads - workers, 0), 3)
+    share = round(utilisation ** max(threads - workers, 0), 3) if utilisation < 1 else 0.0
     return share if share and utilisation < max_utilisation(workers, threads, threads_away) else 0.0
 
 
