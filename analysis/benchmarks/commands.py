@@ -39,7 +39,7 @@ class Usage(NamedTuple):
     def __str__(self) -> str:
         return f"> {self.seconds:.0f} s" if self.timed_out else f"{self.seconds:.2f} s, {self.megabytes:.0f} MB"
 
-    def time_ratio(self, reference: "Usage", limit: float) -> str:
+    def time_ratio(self, reference: Usage, limit: float) -> str:
         """Write the CPU time as a multiple of another run's, and mark it if it exceeds a limit or is unknown."""
         if reference.timed_out:
             return f"timeout {MISSED}"

@@ -214,13 +214,13 @@ def main() -> int:
     return int(table.misses_goal)
 
 
-def start(checkout: Path, *arguments: str, **variables: str) -> "subprocess.Popen[str]":
+def start(checkout: Path, *arguments: str, **variables: str) -> subprocess.Popen[str]:
     """Start Python with the library of a checkout."""
     environment = os.environ | variables | {"PYTHONPATH": str(checkout.resolve() / "analysis")}
     return subprocess.Popen([sys.executable, "-P", *arguments], env=environment, stdout=subprocess.PIPE, text=True)
 
 
-def output_of(process: "subprocess.Popen[str]") -> str:
+def output_of(process: subprocess.Popen[str]) -> str:
     output, _ = process.communicate()
     if process.returncode:
         raise SystemExit(f"a command exited with status {process.returncode}")
@@ -294,7 +294,7 @@ def run_both(
 ) -> list[Cost]:
     """Run one command with the checkout, and one with the current code."""
 
-    def start_measured(code: Path, arguments: list[str], cache: str) -> "subprocess.Popen[str]":
+    def start_measured(code: Path, arguments: list[str], cache: str) -> subprocess.Popen[str]:
         variables = {"NUMBA_CACHE_DIR": str(kernels / cache), "WARM_UP_PLAN": warm_up_plan}
         return start(code, "-c", MEASURED_PROCESS, *arguments, **variables)
 

@@ -175,7 +175,7 @@ def write_history(path: Path, rows: int) -> None:
     noise = np.random.default_rng(0).lognormal(0, 0.03, rows)
     load = 5000 * 1.4 ** (3 * seconds / HISTORY_SECONDS) * (1 + 0.5 * np.sin(2 * np.pi * seconds / 86_400)) * noise
     stamps = np.datetime_as_string(np.datetime64("2024-01-01T00:00:00") + seconds)
-    lines = "".join(map("{},{:.1f}\n".format, stamps.tolist(), load.tolist()))
+    lines = "".join(map("{},{:.1f}\n".format, stamps.tolist(), load.tolist(), strict=False))
     path.with_name("traffic.csv").write_text(f"time,requests_per_second\n{lines}", encoding="utf-8")
     path.write_text(CLUSTER_WITH_HISTORY, encoding="utf-8")
 
@@ -202,5 +202,5 @@ def write_load_test(path: Path, requests: int) -> None:
     """Write the results of a JMeter load test."""
     times = 1_700_000_000_000 + np.cumsum(np.random.default_rng(1).exponential(10, requests)).astype(int)
     latencies = np.random.default_rng(2).lognormal(3, 0.5, requests).astype(int)
-    rows = map("{},{},GET /cart,200,true".format, times.tolist(), latencies.tolist())
+    rows = map("{},{},GET /cart,200,true".format, times.tolist(), latencies.tolist(), strict=False)
     path.write_text("\n".join(["timeStamp,elapsed,label,responseCode,success", *rows, ""]), encoding="utf-8")

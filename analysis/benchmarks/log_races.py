@@ -25,7 +25,7 @@ def races() -> list[Race]:
     atexit.register(shutil.rmtree, folder)
     path = Path(folder, "access.log")
     numbers = np.random.default_rng(0).zipf(1.1, REQUESTS) % OBJECTS
-    path.write_text("".join(map(caddy_line, range(REQUESTS), numbers.tolist())), encoding="utf-8")
+    path.write_text("".join(map(caddy_line, range(REQUESTS), numbers.tolist(), strict=False)), encoding="utf-8")
     key = ["request.host", "request.uri"]
     parse_options = arrow_json.ParseOptions(explicit_schema=SCHEMA, unexpected_field_behavior="ignore")
     race = Race(

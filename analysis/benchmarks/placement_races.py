@@ -112,7 +112,7 @@ def ring_build() -> Race:
         peer_name="xxhash and numpy",
         ours=ours,
         peer=peer,
-        agree=lambda ours, peers: all(map(np.array_equal, ours, peers)),
+        agree=lambda ours, peers: all(map(np.array_equal, ours, peers, strict=False)),
         our_items=1,
         peer_items=1,
     )

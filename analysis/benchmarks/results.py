@@ -38,7 +38,7 @@ class Result:
         """Whether the race ran, and its ratio reaches its floor."""
         return self.ratio >= self.floor
 
-    def with_floor(self, records: Iterable["Result"]) -> "Result":
+    def with_floor(self, records: Iterable[Result]) -> Result:
         """Keep the recorded floor, so that small regressions add up. A race without one gets it from this run."""
         floors = {(record.race, record.peer): record.floor for record in records if not math.isnan(record.floor)}
         return replace(self, floor=floors.get((self.race, self.peer), _rounded(FLOOR_SHARE * self.ratio, 2)))

@@ -57,7 +57,7 @@ def limited_queue() -> Simulated:
     return simulate(OVERLOAD_RATE, station, REQUESTS / OVERLOAD_RATE, timeout=TIMEOUT, progress=False)
 
 
-def requests_of(rate: float, seed: int) -> "zip[tuple[float, float]]":
+def requests_of(rate: float, seed: int) -> zip[tuple[float, float]]:
     """Draw the arrival and the service time of each request."""
     gaps, services = np.random.default_rng(seed).standard_exponential((2, LOOP_REQUESTS))
     return zip((gaps.cumsum() / rate).tolist(), services.tolist(), strict=True)

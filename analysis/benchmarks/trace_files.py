@@ -5,9 +5,11 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from scalemodel._base.arrays import Ints
-from scalemodel._base.lazy import pa, pc, pd
 from scalemodel.streams import random_keys
 
 EXPONENT = 0.9

@@ -31,7 +31,7 @@ async def answer(ports: Mapping[str, int], reader: asyncio.StreamReader, writer:
             port = ports.get(name.decode())
             found = b"\1" if port is None else b"\0" + port.to_bytes(2) + KIND + len(name).to_bytes(2) + name + bytes(2)
             writer.write(bytes([FOUND]) + found)
-    except (OSError, asyncio.IncompleteReadError):
+    except OSError, asyncio.IncompleteReadError:
         pass  # the node has disconnected
     finally:
         writer.close()

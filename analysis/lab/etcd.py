@@ -41,7 +41,7 @@ class Etcd:
             servers.start(Path(__file__).with_name("distance.py"), apart / 2, *pairs, port=self.known[-1])
         self.members = [self.start(i) for i in range(count)]
 
-    def start(self, number: int) -> "subprocess.Popen[bytes]":
+    def start(self, number: int) -> subprocess.Popen[bytes]:
         """Start or restart a member."""
         client, peer, known = (f"http://127.0.0.1:{ports[number]}" for ports in (self.ports, self.peers, self.known))
         settings = {
@@ -107,6 +107,6 @@ async def ask(port: int, what: str, **content: Any) -> dict[str, Any] | None:
         answer = await reader.read()
         writer.close()
         found: dict[str, Any] = json.loads(answer.partition(b"\r\n\r\n")[2])
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return None if "error" in found else found

@@ -55,7 +55,7 @@ class Journal:
         self.rows[quantity] = row | {"remark": remark, "made": self.made}
         self._write()
 
-    def measure(self, quantity: str, runs: "float | Iterable[float] | np.ndarray", whole: float | None = None) -> None:
+    def measure(self, quantity: str, runs: float | Iterable[float] | np.ndarray, whole: float | None = None) -> None:
         """Record the median and the range of several runs. If `whole` is given, it replaces the median."""
         if quantity not in self.rows:
             raise ValueError(f"{quantity} was not predicted: predict first, then measure")

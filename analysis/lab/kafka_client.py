@@ -44,7 +44,7 @@ class KafkaClient:
         """Return the in-sync replicas of a topic's first partition."""
         return list(self._partitions(topic)[0].isrs)
 
-    def producers(self, topic: str, count: int, acks: str = "all") -> "Producers":
+    def producers(self, topic: str, count: int, acks: str = "all") -> Producers:
         """Return connected producers. A broker serves one request per connection at a time, so use many."""
         settings = self._settings | {
             "acks": acks,

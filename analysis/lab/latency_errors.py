@@ -34,12 +34,12 @@ def median_steps(runs: pd.DataFrame) -> pd.DataFrame:
     return runs[runs["load"] < 1].groupby("load", as_index=False)[["rate", "cpu", "p99_ms"]].median()
 
 
-def error_factors(ratios: "pd.Series[float]") -> "pd.Series[float]":
+def error_factors(ratios: pd.Series[float]) -> pd.Series[float]:
     """Return the larger of each ratio and its inverse."""
     return ratios.where(ratios >= 1, 1 / ratios)
 
 
-def noise_factors(runs: pd.DataFrame) -> "pd.Series[float]":
+def noise_factors(runs: pd.DataFrame) -> pd.Series[float]:
     """Return the factor between the p99s of each pair of runs at the same load."""
     pairs = runs.merge(runs, on="load").query("load < 1 and round_x < round_y")
     return error_factors(pairs["p99_ms_x"] / pairs["p99_ms_y"])

@@ -68,11 +68,11 @@ def _error_row(errors: pd.DataFrame) -> dict[str, str]:
     }
 
 
-def _median_and_range(values: "pd.Series[float]") -> str:
+def _median_and_range(values: pd.Series[float]) -> str:
     return f"{_number(values.median())} ({_number(values.min())}–{_number(values.max())})"
 
 
-def _median_and_worst(factors: "pd.Series[float]") -> str:
+def _median_and_worst(factors: pd.Series[float]) -> str:
     factors = factors.fillna(math.inf)
     return f"{_number(factors.median())} ({_number(factors.max())})"
 

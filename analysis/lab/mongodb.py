@@ -141,7 +141,7 @@ class ReplicaSet:
     async def _command(self, node: int, command: str, value: Any = 1) -> dict[str, Any]:
         return await self._client(self.ports[node]).admin.command(command, value)
 
-    def _client(self, port: int) -> "AsyncMongoClient[dict[str, Any]]":
+    def _client(self, port: int) -> AsyncMongoClient[dict[str, Any]]:
         """Return a client that connects directly to one port and does not retry."""
         if port not in self.clients:
             self.clients[port] = AsyncMongoClient(
@@ -171,7 +171,7 @@ class ReplicaSet:
         documents = self._documents(await self._primary(), None)
         await documents.with_options(read_concern=ReadConcern("linearizable")).find_one({"_id": key})
 
-    def _documents(self, node: int, beside: int | None) -> "AsyncCollection[dict[str, Any]]":
+    def _documents(self, node: int, beside: int | None) -> AsyncCollection[dict[str, Any]]:
         """Return the collection on a node, for a client next to the member `beside`, or else next to all members."""
         client = self._client((self.ports if beside in (None, node) else self.far)[node])
         return client[NAME].get_collection(

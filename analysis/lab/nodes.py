@@ -81,7 +81,7 @@ class Nodes:
 class Connection(asyncio.Protocol):
     """A persistent connection that carries one request at a time."""
 
-    answer: "asyncio.Future[bool] | None" = None
+    answer: asyncio.Future[bool] | None = None
     transport: asyncio.Transport
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -103,7 +103,7 @@ class Connection(asyncio.Protocol):
         if self.answer is not None and not self.answer.done():
             self.answer.set_result(False)
 
-    def ask(self, node: str, seconds: float) -> "asyncio.Future[bool]":
+    def ask(self, node: str, seconds: float) -> asyncio.Future[bool]:
         """Send a request."""
         self.answer = asyncio.get_running_loop().create_future()
         self.transport.write(f"GET /{seconds:.6f} HTTP/1.1\r\nHost: {node}\r\n\r\n".encode())

@@ -97,7 +97,7 @@ class Patroni:
         self.idle: dict[int | None, list[asyncio.subprocess.Process]] = {}
         self.free = asyncio.Semaphore(SESSIONS)
 
-    def _start(self, node: int) -> "subprocess.Popen[bytes]":
+    def _start(self, node: int) -> subprocess.Popen[bytes]:
         folder = self.folders[node]
         folder.mkdir()
         user = owner()
@@ -170,7 +170,7 @@ class Patroni:
             session = idle.pop() if idle else await psql(ports, "-f", "-")
             try:
                 answer = await asyncio.wait_for(statement(session, sql), PATIENCE)
-            except (TimeoutError, OSError):
+            except TimeoutError, OSError:
                 answer = []
             if not answer:
                 await ended(session)

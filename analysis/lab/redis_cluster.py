@@ -95,7 +95,7 @@ class RedisCluster:
         for client in direct:
             await until(partial(self._complete, client))
 
-    async def _complete(self, client: "Redis") -> bool:
+    async def _complete(self, client: Redis) -> bool:
         state = await client.execute_command("CLUSTER INFO")
         info = await client.info("replication")
         return state["cluster_state"] == "ok" and info.get("master_link_status", "up") == "up"
@@ -141,7 +141,7 @@ class RedisCluster:
             self.processes[node].kill()
 
 
-def client_of(port: int) -> "Redis":
+def client_of(port: int) -> Redis:
     """Return a client that does not retry."""
     return Redis(port=port, socket_timeout=MOST_SECONDS, retry=Retry(NoBackoff(), 0))
 

@@ -7,13 +7,13 @@ import subprocess
 from .servers import Servers, find, free_ports
 
 
-def start_redis(servers: Servers, *options: object) -> tuple[int, "subprocess.Popen[bytes]"]:
+def start_redis(servers: Servers, *options: object) -> tuple[int, subprocess.Popen[bytes]]:
     """Start a Redis without persistence; return its port and its process."""
     (port,) = free_ports(1)
     return port, servers.start("redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "", *options, port=port)
 
 
-def start_postgresql(servers: Servers, password: str, *options: object) -> tuple[int, "subprocess.Popen[bytes]"]:
+def start_postgresql(servers: Servers, password: str, *options: object) -> tuple[int, subprocess.Popen[bytes]]:
     """Start a PostgreSQL whose superuser is `lab`; return its port and its process."""
     (port,) = free_ports(1)
     user = "postgres" if os.getuid() == 0 else None  # PostgreSQL refuses to run as root

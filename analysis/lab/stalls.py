@@ -145,7 +145,7 @@ async def _run(nodes: Nodes, names: dict[str, Policy], journal: Journal) -> None
         journal.measure(quantities[case], found)
 
 
-async def _stand_still(worker: "subprocess.Popen[bytes]") -> None:
+async def _stand_still(worker: subprocess.Popen[bytes]) -> None:
     worker.send_signal(signal.SIGSTOP)
     try:
         await asyncio.sleep(STALL)

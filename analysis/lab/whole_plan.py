@@ -61,7 +61,7 @@ class Lookups(asyncio.Protocol):
         for line in lines:
             self.waiting.popleft().set_result(line == b":1")
 
-    def ask(self, key: int) -> "asyncio.Future[bool]":
+    def ask(self, key: int) -> asyncio.Future[bool]:
         """Look up an object, and store it on a miss. The result is true for a hit."""
         self.transport.write(f"{self.question}{name_of(key)}\r\n".encode())
         self.waiting.append(asyncio.get_running_loop().create_future())

@@ -23,9 +23,9 @@ from typing import Any
 import numpy as np
 import pooch  # type: ignore[import-untyped]
 from numpy.typing import NDArray
+lazy import pandas as pd
 
 from ._base import check as _check
-from ._base.lazy import pd
 from ._base.progress import Stage, watched
 from ._io.files import replacing, shipped
 from .errors import InputError
@@ -96,7 +96,7 @@ def names() -> list[str]:
     return list(_registry())
 
 
-def catalogue() -> "pd.DataFrame":
+def catalogue() -> pd.DataFrame:
     """Return a table of the data sets: description, licence, credit, URL, digest and file.
 
     Examples
@@ -108,7 +108,7 @@ def catalogue() -> "pd.DataFrame":
     return pd.DataFrame([asdict(row) for row in _registry().values()])[columns]
 
 
-def advised_caches() -> "pd.DataFrame":
+def advised_caches() -> pd.DataFrame:
     """Return this project's measurements of Redis and memcached with the advised memory, which ship with the package.
 
     Returns
@@ -126,7 +126,7 @@ def advised_caches() -> "pd.DataFrame":
     return cases.assign(promised=rows["predicted"] / 100, measured=rows["measured"] / 100).reset_index(drop=True)
 
 
-def cassandra_levels() -> "pd.DataFrame":
+def cassandra_levels() -> pd.DataFrame:
     """Return this project's measurements of consistency levels on a real Cassandra, which ship with the package.
 
     Returns
@@ -215,7 +215,7 @@ def _check_integrity(path: Path) -> None:
         else:
             with gzip.open(path) if path.suffix == ".gz" else path.open("rb") as lines:
                 is_intact = sum(map(len, lines)) > 0
-    except (OSError, EOFError, zipfile.BadZipFile, zlib.error):
+    except OSError, EOFError, zipfile.BadZipFile, zlib.error:
         is_intact = False
     if not is_intact:
         raise InputError(f"{path} is damaged: delete it and fetch it again")

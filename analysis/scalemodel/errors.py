@@ -10,6 +10,7 @@ the mean must be a positive number of seconds (got -1)
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+lazy import traceback
 
 __all__ = ["BAD_INPUT", "InputError", "InputTypeError"]
 
@@ -19,8 +20,6 @@ class _ShownBriefly(Exception):
 
     def _render_traceback_(self) -> list[str]:
         """Return the lines that IPython shows in place of a traceback: the cell's failing line, and the message."""
-        import traceback
-
         frames = traceback.extract_tb(self.__traceback__)
         cell_lines = [f"----> {frame.lineno} {frame.line}" for frame in frames if frame.name == "<module>"]
         return [*cell_lines[:1], f"{type(self).__name__}: {self}", *getattr(self, "__notes__", ())]

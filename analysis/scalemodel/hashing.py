@@ -6,33 +6,32 @@ differs from run to run. For consistent hashing, see `scalemodel.placement`.
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pandas as pd
+lazy import pyarrow as pa
 
 from ._base import check as _check
 from ._base.arrays import Ints, Words
 from ._base.keys import KEY_TYPES_MESSAGE, MAX_KEYS_WITHOUT_ARROW, key_column
-from ._base.lazy import pa, pd
 from ._kernels import hashing as kernels
 from .errors import InputError, InputTypeError
 
 __all__ = ["ALGORITHMS", "Algorithm", "Prepared", "hash_keys", "key_bytes", "prepare"]
 
-Keys: TypeAlias = (
-    "Sequence[int] | Sequence[str] | Sequence[bytes] | NDArray[Any] | pd.Series[Any] | pd.Index[Any] | pa.Array"
-)
+type Keys = Sequence[int] | Sequence[str] | Sequence[bytes] | NDArray[Any] | pd.Series[Any] | pd.Index[Any] | pa.Array
 """What can be hashed: integers, text or bytes, with all keys of one type."""
 
-Integers: TypeAlias = Words
-KeyBytes: TypeAlias = tuple[NDArray[np.uint8], Ints]
+type Integers = Words
+type KeyBytes = tuple[NDArray[np.uint8], Ints]
 
 
 class Prepared(NamedTuple):
     """Keys converted for the kernels, so that they can be hashed repeatedly."""
 
-    found: "Integers | KeyBytes"
+    found: Integers | KeyBytes
     """The converted keys: 64-bit integers, or a buffer of bytes with the offset of each key."""
 
 
@@ -215,7 +214,7 @@ def _joined_text(keys: Sequence[Any]) -> KeyBytes | None:
     """Convert many str in one pass, which also checks their type. None unless all are valid text without a NUL."""
     try:
         text = "\0".join(keys).encode()
-    except (TypeError, UnicodeEncodeError):
+    except TypeError, UnicodeEncodeError:
         return None
     characters = np.frombuffer(text, np.uint8)
     if len(characters) - np.count_nonzero(characters) != len(keys) - 1:

@@ -58,7 +58,7 @@ def test_a_new_file_has_the_usual_mode_and_an_old_one_keeps_its_own(page):
 def test_extended_attributes_stay(page):
     try:
         os.setxattr(page, "user.team", b"storage")
-    except (AttributeError, OSError):
+    except AttributeError, OSError:
         pytest.skip("needs a file system with extended attributes")
     write_whole(page, "new")
     assert os.getxattr(page, "user.team") == b"storage"
@@ -85,7 +85,7 @@ def test_a_link_to_a_missing_file_creates_that_file(tmp_path):
 def test_another_users_ownership_stays(page):
     try:
         os.chown(page, 1234, 1234)
-    except (AttributeError, OSError):
+    except AttributeError, OSError:
         pytest.skip("needs the right to change a file's owner")
     write_whole(page, "new")
     assert (page.read_text("utf-8"), page.stat().st_uid, page.stat().st_gid) == ("new", 1234, 1234)

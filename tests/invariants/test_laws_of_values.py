@@ -35,7 +35,9 @@ def faults_of(package, examples, seed, trials_per_call):
     return "\n".join(
         f"{trial}: {fault}"
         for trial, fault in study.faults.items()
-        if not (fault.startswith("changes") and any(all(map(fnmatchcase, trial, row)) for row in DIFFERENCES))
+        if not (
+            fault.startswith("changes") and any(all(map(fnmatchcase, trial, row, strict=False)) for row in DIFFERENCES)
+        )
     )
 
 

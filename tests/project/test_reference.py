@@ -89,7 +89,7 @@ def test_every_argument_and_result_has_an_entry(subject):
 
 
 def test_each_kind_of_gap_is_found():
-    def moves(before, after, *, spread=None) -> "tuple[Movement, pd.DataFrame]":  # noqa: F821
+    def moves(before, after, *, spread=None) -> tuple[Movement, pd.DataFrame]:  # noqa: F821
         """Return what moves.
 
         Parameters

@@ -114,7 +114,7 @@ def even_out(
         )
         return before - after
 
-    candidates = {token: gain(token, 1) for token in map(middle, [ring[-1], *ring], ring)}
+    candidates = {token: gain(token, 1) for token in map(middle, [ring[-1], *ring], ring, strict=False)}
     for k in range(1, count + 1):
         while True:
             ties = [token for token, worth in candidates.items() if worth > max(candidates.values()) - TIE]
@@ -161,7 +161,7 @@ def levels_largest_nodes(held: dict[int, int], new: Collection[int]) -> bool:
 
 def misplaced_nodes(
     names: Sequence[str],
-    racks: "Sequence[int] | None",
+    racks: Sequence[int] | None,
     count: int,
     replicas: int,
     seed: int,

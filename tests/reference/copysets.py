@@ -6,7 +6,7 @@ from fractions import Fraction
 from itertools import chain, combinations
 
 
-def walk(key: int, rows: "list[list[int]]", nodes: int) -> Iterator[int]:
+def walk(key: int, rows: list[list[int]], nodes: int) -> Iterator[int]:
     """The row of a hashed key, those that follow it around, then all nodes; rows come in order of their first node."""
     primary, rest = divmod(key * nodes, 2**64)
     begin = sum(row[0] < primary for row in rows)
@@ -15,7 +15,7 @@ def walk(key: int, rows: "list[list[int]]", nodes: int) -> Iterator[int]:
     return chain(*rows[first:], *rows[:first], range(nodes))
 
 
-def window_sets(circle: "list[int]", copies: int, width: int) -> set[frozenset[int]]:
+def window_sets(circle: list[int], copies: int, width: int) -> set[frozenset[int]]:
     """All sets of a node with others of those that follow it in a circle."""
     twice = circle + circle
     return {
@@ -43,7 +43,7 @@ def loss_of_disjoint_sets(nodes: int, copies: int, failed: int) -> float:
     return float(1 - Fraction(ways[failed], math.comb(nodes, failed)))
 
 
-def loss_by_hand(nodes: int, sets: "Iterable[Iterable[int]]", failed: int, fatal: int) -> Fraction:
+def loss_by_hand(nodes: int, sets: Iterable[Iterable[int]], failed: int, fatal: int) -> Fraction:
     """Try all ways to fail: in how many does a set lose `fatal` of its nodes?"""
     each = [frozenset(s) for s in sets]
     tries = list(combinations(range(nodes), failed))

@@ -18,7 +18,7 @@ class Member:
     lease: float = -math.inf
     phase: float = 0.0
     term: int = 0
-    voted: "int | None" = None
+    voted: int | None = None
     role: str = "follower"
     timers: int = 0
     granted: int = 0
@@ -30,24 +30,24 @@ class Group:
     """A group, in the words of `RaftElection`; laws are quantile functions, delays a matrix."""
 
     members: int
-    alive: "list[int]"
-    leader: "int | None"
-    low: "list[float]"
-    high: "list[float]"
+    alive: list[int]
+    leader: int | None
+    low: list[float]
+    high: list[float]
     heartbeat: float
     jitter: Callable[[float], float]
     disk: Callable[[float], float]
-    delays: "list[list[float]]"
-    logs: "list[int]"
-    priorities: "list[int]"
+    delays: list[list[float]]
+    logs: list[int]
+    priorities: list[int]
     tick: float = 0.0
     slack: float = 0.0
-    hold: "float | None" = None
+    hold: float | None = None
     pre_vote: bool = False
     reset_by_term: bool = False
     ballots: bool = False
     commit: bool = False
-    state: "dict[int, Member]" = field(default_factory=dict)
+    state: dict[int, Member] = field(default_factory=dict)
 
     @property
     def quorum(self) -> int:
@@ -73,7 +73,7 @@ class Group:
         member.deadline = self.later(since, timeout, member)
         member.timers += 1
 
-    def elect(self, draw: Draw, limit: float) -> "tuple[float, int]":
+    def elect(self, draw: Draw, limit: float) -> tuple[float, int]:
         """Return when somebody leads (or commits), and its term."""
         age = self.heartbeat * draw("age", 0, 0)
         self.state = {v: Member() for v in self.alive}
@@ -179,7 +179,7 @@ def split_vote(voters: int, members: int, delay: float, steps: int = 20_000) -> 
 
 def detection_times(
     interval: float, timeout: float, delay: Callable[[], float], loss: float, random: Callable[[], float], trials: int
-) -> "list[float]":
+) -> list[float]:
     """Crash a sender of heartbeats at random times, and wait until the timeout has passed since the last arrival."""
     times = []
     for _ in range(trials):
@@ -197,7 +197,7 @@ def mistakes(
     return sum(b - a > timeout for a, b in itertools.pairwise(arrivals)) / (beats * interval)
 
 
-def swim_detection(members: int, random: "np.random.Generator", trials: int, in_turn: bool) -> "list[float]":
+def swim_detection(members: int, random: np.random.Generator, trials: int, in_turn: bool) -> list[float]:
     """Periods from a failure to the end of the first probe; all others probe once a period, at times of their own."""
     times = []
     for _ in range(trials):
@@ -217,7 +217,7 @@ def swim_detection(members: int, random: "np.random.Generator", trials: int, in_
 
 
 def compound_poisson_exceeds(
-    size: Callable[[], float], losses: float, budget: float, random: "np.random.Generator", trials: int
+    size: Callable[[], float], losses: float, budget: float, random: np.random.Generator, trials: int
 ) -> float:
     """How often so many losses, as chance has them, are longer than a budget in all."""
     return sum(sum(size() for _ in range(random.poisson(losses))) > budget for _ in range(trials)) / trials

@@ -9,13 +9,13 @@ from scipy.optimize import linprog
 from scipy.sparse import coo_array
 
 
-def walk(key: int, table: "list[list[int]]", nodes: int) -> Iterator[int]:
+def walk(key: int, table: list[list[int]], nodes: int) -> Iterator[int]:
     """The row of a hashed key, those that follow it around the table, then all nodes."""
     first = key * len(table) // 2**64
     return chain(*table[first:], *table[:first], range(nodes))
 
 
-def targets(weights: "list[float]", domains: "list[int]", rows: int, copies: int) -> list[Fraction]:
+def targets(weights: list[float], domains: list[int], rows: int, copies: int) -> list[Fraction]:
     """Fair parts of each node: the heaviest domains hold one part of each row, as many of them as have to."""
     each = [Fraction(weight) for weight in weights]
     of_domain = {d: sum(w for w, e in zip(each, domains, strict=True) if e == d) for d in domains}
@@ -28,7 +28,7 @@ def targets(weights: "list[float]", domains: "list[int]", rows: int, copies: int
     raise ValueError("there are fewer domains than replicas")
 
 
-def roundings(fair: list[Fraction], domains: "list[int]") -> Iterator[tuple[int, ...]]:
+def roundings(fair: list[Fraction], domains: list[int]) -> Iterator[tuple[int, ...]]:
     """All ways to round up or down that keep the sum, and of each domain the sum up to rounding."""
     for counts in product(*({x.numerator // x.denominator, -(-x.numerator // x.denominator)} for x in fair)):
         apart = [
@@ -38,7 +38,7 @@ def roundings(fair: list[Fraction], domains: "list[int]") -> Iterator[tuple[int,
             yield counts
 
 
-def fewest_moves(table: "np.ndarray", domains: "np.ndarray", counts: "np.ndarray") -> int:
+def fewest_moves(table: np.ndarray, domains: np.ndarray, counts: np.ndarray) -> int:
     """Parts that must move until each node holds its count, as a linear program; its corners are whole."""
     rows, copies = table.shape
     nodes = len(counts)
@@ -59,6 +59,6 @@ def fewest_moves(table: "np.ndarray", domains: "np.ndarray", counts: "np.ndarray
     return round(result.fun)
 
 
-def _sums(groups: "list[np.ndarray]", size: int) -> coo_array:
+def _sums(groups: list[np.ndarray], size: int) -> coo_array:
     row = np.repeat(np.arange(len(groups)), [len(cells) for cells in groups])
     return coo_array((np.ones(len(row)), (row, np.concatenate(groups))), shape=(len(groups), size))

@@ -70,7 +70,7 @@ def hashed_again(key: int, lookup: Callable[[int], int]) -> Iterator[int]:
         attempt += 1
 
 
-def first_of_each(walk: Iterable[int], domains: "range | list[int]", n: int) -> list[int]:
+def first_of_each(walk: Iterable[int], domains: range | list[int], n: int) -> list[int]:
     """Take the first `n` nodes of distinct domains."""
     chosen: list[int] = []
     for node in walk:

@@ -6,7 +6,7 @@ from itertools import combinations, product
 from math import comb, prod
 
 
-def shards(domains: "list[int]", size: int) -> Iterator[tuple[frozenset[int], Fraction]]:
+def shards(domains: list[int], size: int) -> Iterator[tuple[frozenset[int], Fraction]]:
     """Every shard: random domains give one node more than the others, and each gives random ones."""
     members = [[i for i, d in enumerate(domains) if d == domain] for domain in sorted(set(domains))]
     each, more = divmod(size, len(members))
@@ -17,7 +17,7 @@ def shards(domains: "list[int]", size: int) -> Iterator[tuple[frozenset[int], Fr
             yield frozenset().union(*parts), chance
 
 
-def overlap(domains: "list[int]", size: int) -> list[Fraction]:
+def overlap(domains: list[int], size: int) -> list[Fraction]:
     """Chance that two tenants share so many nodes, over all pairs of shards."""
     all_shards = list(shards(domains, size))
     law = [Fraction(0)] * (size + 1)

@@ -175,7 +175,7 @@ def figures(value: Any, path: str) -> Iterator[tuple[str, Any]]:
     elif isinstance(value, str | list | tuple | np.ndarray | pd.Series):
         try:
             yield path, np.asarray(value, dtype=float)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             items = [value] if isinstance(value, str) else list(value)[:40]
             yield path, [re.sub(r"np\.\w+|[\d.()]", "", item) for item in items if isinstance(item, str)]
     elif is_ours(type(value)) and hasattr(value, "sf"):

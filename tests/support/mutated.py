@@ -81,7 +81,7 @@ class Mutant(NamedTuple):
         with bounded(), captured([]):
             try:
                 self.read(self.path)
-            except (FileNotFoundError, IsADirectoryError):
+            except FileNotFoundError, IsADirectoryError:
                 return None
             except Exception as error:
                 return of_error(error)

@@ -86,7 +86,7 @@ def test_a_sweep_resumes_until_a_default_is_corrected(tmp_path, correct, name):
     assert results() == first_results
     correct("placement.replicas", 5)
     assert cluster().design.replicas == 5
-    assert all(map(operator.ne, results(), first_results))
+    assert all(map(operator.ne, results(), first_results, strict=False))
 
 
 def test_a_plan_counts_by_its_keys_if_another_processor_rounds_its_fields_differently(tmp_path, monkeypatch):

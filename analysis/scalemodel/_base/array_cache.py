@@ -9,12 +9,9 @@ from collections.abc import Callable, Hashable
 from dataclasses import dataclass
 from functools import cached_property, wraps
 from threading import Lock
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 import numpy as np
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 MAX_BYTES = 200_000_000
 """Enough for the loads of one cluster of any size in all its situations, which are reused most."""
@@ -31,7 +28,7 @@ class ArrayHolder:
 class CacheEntry:
     """One call of a function."""
 
-    table: "FunctionTable"
+    table: FunctionTable
     key: Hashable
     value: Any
 
@@ -65,7 +62,7 @@ class CacheMemory:
         self._objects: dict[int, RetainedObject] = {}
         self._lock = Lock()
 
-    def cache(self, maxsize: int) -> Callable[[Callable[P, T]], Callable[P, T]]:
+    def cache[**P, T](self, maxsize: int) -> Callable[[Callable[P, T]], Callable[P, T]]:
         """Return a decorator that keeps at most `maxsize` results of a function, within the shared limit."""
 
         def decorate(function: Callable[P, T]) -> Callable[P, T]:
@@ -166,7 +163,7 @@ SHARED_MEMORY = CacheMemory(MAX_BYTES)
 array_cache = SHARED_MEMORY.cache
 
 
-def counted_property(method: Callable[[Any], T]) -> cached_property[T]:
+def counted_property[T](method: Callable[[Any], T]) -> cached_property[T]:
     """Return a lazy attribute of an `ArrayHolder` that also counts if it is computed after the holder was cached."""
 
     @wraps(method)

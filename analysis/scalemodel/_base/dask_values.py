@@ -3,9 +3,7 @@
 import warnings
 from collections.abc import Callable
 from concurrent.futures import Executor, Future
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
 class ImpureExecutor(Executor):
@@ -17,7 +15,7 @@ class ImpureExecutor(Executor):
     def __init__(self, executor: Any) -> None:
         self._executor = executor
 
-    def submit(self, function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Future[T]:
+    def submit[T](self, function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Future[T]:
         """Start a task under a key of its own."""
         future: Future[T] = self._executor.submit(function, *args, pure=False, **kwargs)
         return future
@@ -39,10 +37,10 @@ class _SharingExecutor(Executor):
             warnings.filterwarnings("ignore", "Sending large graph")
             self._remote_value = client.submit(_unchanged, value, pure=False)
 
-    def submit(self, function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Future[T]:
+    def submit[T](self, function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Future[T]:
         shared_args = (self._remote_value if argument is self._value else argument for argument in args)
         return self._executor.submit(function, *shared_args, **kwargs)
 
 
-def _unchanged(value: T) -> T:
+def _unchanged[T](value: T) -> T:
     return value

@@ -3,12 +3,10 @@
 from collections.abc import Callable
 from functools import cached_property
 from operator import attrgetter
-from typing import Any, TypeVar, cast
-
-T = TypeVar("T")
+from typing import Any, cast
 
 
-def forwarded(holder: str, figure: Callable[[Any], T]) -> T:
+def forwarded[T](holder: str, figure: Callable[[Any], T]) -> T:
     """Return a property that reads a property of the record in the attribute `holder`, with its type and docstring.
 
     Examples

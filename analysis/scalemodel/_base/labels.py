@@ -3,9 +3,10 @@
 import re
 from typing import Any
 
+lazy import pandas as pd
+
 from ..errors import InputError
 from .check import has_row_numbers, is_frame, is_series, quoted, warn
-from .lazy import pd
 
 COUNT_NAMES = ("count", "proportion")
 """The names that ``value_counts()`` gives its result."""

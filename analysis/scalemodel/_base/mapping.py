@@ -1,16 +1,12 @@
 """An immutable, hashable mapping for the fields of frozen models, and mappings without their missing values."""
 
 from collections.abc import Hashable, Iterator, Mapping
-from typing import TypeVar
 
 from ..errors import InputTypeError
 from .check import quoted
 
-K = TypeVar("K")
-V = TypeVar("V")
 
-
-class FrozenMapping(Mapping[K, V]):
+class FrozenMapping[K, V](Mapping[K, V]):
     """An immutable mapping that can be hashed and pickled.
 
     Examples
@@ -43,6 +39,6 @@ class FrozenMapping(Mapping[K, V]):
         return repr(self._items)
 
 
-def without_none(mapping: Mapping[K, V | None]) -> dict[K, V]:
+def without_none[K, V](mapping: Mapping[K, V | None]) -> dict[K, V]:
     """Return the items whose value is not None."""
     return {key: value for key, value in mapping.items() if value is not None}

@@ -17,7 +17,13 @@ from datetime import timedelta
 from functools import cache, cached_property, partialmethod, wraps
 from time import monotonic, sleep
 from types import FunctionType
-from typing import Any, ParamSpec, Self, TextIO, TypeVar, cast
+from typing import Any, Self, TextIO, cast
+
+lazy from rich.console import Console
+lazy from rich.control import Control
+lazy from rich.live import Live
+lazy from rich.progress import BarColumn, Progress, TextColumn
+lazy from rich.table import Column
 
 from .callers import is_users_call
 
@@ -38,7 +44,7 @@ class Screen(ABC):
         self.pauses = 0
         self._counted: Stage | None = None
 
-    def draw(self, stages: Sequence["Stage"], now: float) -> None:
+    def draw(self, stages: Sequence[Stage], now: float) -> None:
         """Show the elapsed time, a bar for the outermost stage that has advanced, and the texts of the stages."""
         counted_stages = [stage for stage in stages if stage.total]
         counted = next((stage for stage in counted_stages if stage.done), next(iter(counted_stages), None))
@@ -60,9 +66,6 @@ class Screen(ABC):
 
     @cached_property
     def _bar(self) -> Any:
-        from rich.progress import BarColumn, Progress, TextColumn
-        from rich.table import Column
-
         return Progress(
             TextColumn("  {task.fields[clock]}"),  # a terminal echoes ^C into the indent
             BarColumn(BAR_WIDTH, table_column=Column(no_wrap=True)),
@@ -91,10 +94,6 @@ class Terminal(Screen):
         self._live: Any = None
 
     def show(self, line: Any) -> None:
-        from rich.console import Console
-        from rich.control import Control
-        from rich.live import Live
-
         with suppress(OSError, ValueError, AttributeError):
             if os.tcgetpgrp(self._stream.fileno()) != os.getpgrp():  # a background job
                 return
@@ -198,10 +197,6 @@ def current_screen() -> Screen | None:
     return _screen_cache.terminal
 
 
-T = TypeVar("T")
-P = ParamSpec("P")
-F = TypeVar("F", bound=Callable[..., Any])
-
 DELAY_SECONDS = 1.0
 """Seconds of a wait before progress is shown."""
 
@@ -214,7 +209,7 @@ ESTIMATE_SECONDS = 600.0
 _SPECIAL_METHODS = ("__init__", "__str__", "_repr_html_")
 
 _lock = threading.RLock()
-_stages: list["Stage"] = []
+_stages: list[Stage] = []
 _screen: Screen | None = None
 _timer: threading.Thread | None = None
 
@@ -277,7 +272,7 @@ class Stage:
         return f"{self.label} {count} {self.unit}".strip()
 
 
-def steps(items: Iterable[T], label: str, total: int | None = None, *, shown: bool = True) -> Iterator[T]:
+def steps[T](items: Iterable[T], label: str, total: int | None = None, *, shown: bool = True) -> Iterator[T]:
     """Yield the items within a stage that counts them. A single item is not counted."""
     if total is None and isinstance(items, Sized):
         total = len(items)
@@ -287,7 +282,7 @@ def steps(items: Iterable[T], label: str, total: int | None = None, *, shown: bo
             stage.advance()
 
 
-def staged(label_of: Callable[[Any], str]) -> Callable[[Callable[P, T]], Callable[P, T]]:
+def staged[**P, T](label_of: Callable[[Any], str]) -> Callable[[Callable[P, T]], Callable[P, T]]:
     """Return a decorator that runs a method within a stage. The label depends on the method's object."""
 
     def decorate(method: Callable[P, T]) -> Callable[P, T]:
@@ -302,7 +297,7 @@ def staged(label_of: Callable[[Any], str]) -> Callable[[Callable[P, T]], Callabl
 
 
 @cache
-def watched(function: Callable[..., T]) -> Callable[..., T]:
+def watched[T](function: Callable[..., T]) -> Callable[..., T]:
     """Make a call of a function a wait, unless one has begun.
 
     The argument ``progress=False`` hides the wait. So does a false `_progress` attribute of the first argument.
@@ -326,7 +321,7 @@ def watched(function: Callable[..., T]) -> Callable[..., T]:
     return watched_call
 
 
-def public_call(function: F) -> F:
+def public_call[F: Callable[..., Any]](function: F) -> F:
     """Apply `watched` to a function that no subject or subclass wraps, and keep its type."""
     return cast(F, watched(function))
 

@@ -5,9 +5,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
 from numbers import Real
-from typing import Any, TypeVar
-
-C = TypeVar("C", bound=type[Any])
+from typing import Any
 
 MAX_REPR_LENGTH = 400
 
@@ -41,7 +39,7 @@ def is_random_variable(value: Any) -> bool:
     return hasattr(type(value), "iccdf")
 
 
-def summarised(*names: str) -> Callable[[C], C]:
+def summarised[C: type[Any]](*names: str) -> Callable[[C], C]:
     """Make the repr of a dataclass show only some attributes, except within `full_reprs`."""
 
     def decorate(cls: Any) -> Any:
@@ -59,7 +57,7 @@ def summarised(*names: str) -> Callable[[C], C]:
     return decorate
 
 
-def omitting_unset(*names: str) -> Callable[[C], C]:
+def omitting_unset[C: type[Any]](*names: str) -> Callable[[C], C]:
     """Make the repr of a dataclass leave out some later fields while they are None, except within `full_reprs`."""
 
     def decorate(cls: Any) -> Any:

@@ -5,15 +5,15 @@ A row of a frame has only floats, a compact column has narrow integers that over
 
 import math
 import sys
-import typing
 from collections.abc import Callable
-from types import FunctionType, NoneType, UnionType
+from types import FunctionType, NoneType
 from typing import Any, NamedTuple
 
 import numpy as np
 
 from ..errors import InputTypeError
 from .check import is_na, must_be, quoted, warn
+from .lazy import imported_annotations, imported_members
 
 FALSE_WORDS = frozenset({"false", "no", "off", "0", "n", "f", ""})
 
@@ -30,31 +30,20 @@ class ScalarParameter(NamedTuple):
 def scalar_parameters(function: FunctionType) -> list[ScalarParameter]:
     """Return the parameters of a function that take a flag, a count or another number, in their order."""
     code = function.__code__
+    annotations = imported_annotations(function)
     parameters = []
     for index, name in enumerate(code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]):
-        kinds = _type_names(function.__annotations__.get(name), function.__globals__) - {"None"}
+        kinds = [kind for kind in imported_members(annotations.get(name)) if kind is not NoneType]
         position = index if index < code.co_argcount else sys.maxsize
-        if kinds == {"bool"}:
+        if kinds == [bool]:
             parameters.append(ScalarParameter(position, name, frozenset({bool, NoneType}), flag_of))
-        elif "bytes" in kinds:  # a key or an array, whose own checks know its types
+        elif bytes in kinds:  # a key or an array, whose own checks know its types
             continue
-        elif "float" in kinds:
+        elif float in kinds:
             parameters.append(ScalarParameter(position, name, frozenset({float, int, NoneType}), _number))
-        elif "int" in kinds:
+        elif int in kinds:
             parameters.append(ScalarParameter(position, name, frozenset({int, NoneType}), _count))
     return parameters
-
-
-def _type_names(annotation: Any, module_names: dict[str, Any]) -> set[str]:
-    """Return the names of the members of a union. A text is not evaluated, because that could import pandas."""
-    if isinstance(annotation, str):
-        members = [module_names.get(word, word) for word in annotation.split(" | ")]
-        return {name for kind in members for name in ({kind} if isinstance(kind, str) else _type_names(kind, {}))}
-    if typing.get_origin(annotation) in (typing.Union, UnionType):
-        return {name for member in typing.get_args(annotation) for name in _type_names(member, module_names)}
-    if annotation is NoneType:
-        return {"None"}
-    return {annotation.__name__ if type(annotation) is type else ""}
 
 
 def with_plain_scalars(

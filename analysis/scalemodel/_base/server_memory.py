@@ -1,7 +1,5 @@
 """The memory that an object takes in Redis, Valkey or memcached. docs/models/caches.md has the errors of this rule."""
 
-from typing import TypeVar
-
 from .arrays import Floats
 
 ROUNDING_SHARE = 0.1
@@ -10,10 +8,10 @@ ROUNDING_SHARE = 0.1
 KEY_OVERHEAD = 120
 """The bytes of a key of about 35 characters, its headers and its expiry."""
 
-Size = TypeVar("Size", float, Floats)
 
-
-def server_bytes(size: Size, rounding_share: float = ROUNDING_SHARE, overhead: float = KEY_OVERHEAD) -> Size:
+def server_bytes[Size: (float, Floats)](
+    size: Size, rounding_share: float = ROUNDING_SHARE, overhead: float = KEY_OVERHEAD
+) -> Size:
     """Return the bytes that a server needs for a value of some size.
 
     Examples

@@ -9,9 +9,9 @@ from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import scipy
 
 from .arrays import Floats
-from .lazy import scipy
 
 MIN_VALUES_FOR_SCIPY = 20_000
 """Number of values from which scipy's speed outweighs its import time."""

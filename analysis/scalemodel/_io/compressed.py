@@ -7,6 +7,8 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import IO, Any
 
+lazy from xopen import xopen
+
 from ..errors import InputError
 
 _ZIP_MAGIC = b"PK\x03\x04"
@@ -28,8 +30,6 @@ class Decompressed(io.RawIOBase):
             raise
 
     def _open(self, path: Path) -> IO[bytes]:
-        from xopen import xopen  # imported late, because most plans read no other file
-
         file: Any = self._open_files.enter_context(path.open("rb"))
         if file.peek().startswith(_XLS_MAGIC):
             raise InputError(f"{self._subject} {_WORKBOOK_MESSAGE}")

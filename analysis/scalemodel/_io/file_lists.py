@@ -36,7 +36,7 @@ def existing_files(name: str | os.PathLike[str]) -> list[Path]:
     """Return those of the `matching_files` that exist, which can be none."""
     try:
         return list(filter(os.path.isfile, matching_files(name)))
-    except (OSError, ValueError):  # such as an empty folder, or a NUL character
+    except OSError, ValueError:  # such as an empty folder, or a NUL character
         return []
 
 

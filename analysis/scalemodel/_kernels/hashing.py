@@ -10,9 +10,10 @@ from itertools import pairwise
 
 import numpy as np
 from xxhash import xxh64_intdigest
+lazy from llvmlite import ir
+lazy from numba import types
 
 from scalemodel._base.jit import compiled_late, helper, inlined, instructions, kernel
-from scalemodel._base.lazy import ir, types
 
 U32 = np.uint32
 U64 = np.uint64

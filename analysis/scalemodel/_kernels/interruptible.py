@@ -7,8 +7,9 @@ long call therefore runs in a thread, and shares an array with the caller: its p
 from functools import partial
 from time import thread_time
 
+lazy from numba import types
+
 from scalemodel._base.jit import POSITION, STOP, Interruptible, instructions
-from scalemodel._base.lazy import types
 
 interruptible = Interruptible
 

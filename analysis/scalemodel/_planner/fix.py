@@ -4,11 +4,11 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from typing import Any, Generic, NamedTuple
+from typing import Any, NamedTuple
 
 from ..errors import InputError
 from .checks import COST, holds, tolerates, uncovered, without_cost
-from .interface import CapacityModel, Change, M, Remedy, SizeMove, keys_of_remedies
+from .interface import CapacityModel, Change, Remedy, SizeMove, keys_of_remedies
 from .moves import (
     ALL_MOVES,
     CONNECTION_SETTINGS,
@@ -33,7 +33,7 @@ MAX_OPTIONS = 5
 
 
 @dataclass(frozen=True)
-class Fix(Generic[M]):
+class Fix[M: CapacityModel]:
     """A change of a plan. What follows from the two models is computed on first use.
 
     Attributes
@@ -173,7 +173,7 @@ class Fix(Generic[M]):
         return all(holds(model, set(model.targets) - set(without_cost(model))) for model in models)
 
 
-class Search(NamedTuple, Generic[M]):
+class Search[M: CapacityModel](NamedTuple):
     """The result of the search for a fix.
 
     Attributes
@@ -210,7 +210,7 @@ class Search(NamedTuple, Generic[M]):
         """The first option."""
         return self.options[0] if self.options else None
 
-    def mapped(self, edit: Callable[[Fix[M]], Fix[M]]) -> "Search[M]":
+    def mapped(self, edit: Callable[[Fix[M]], Fix[M]]) -> Search[M]:
         """Return the result with each of its fixes edited."""
         fixes = filter(None, (self.fix, self.over_budget, self.cheapest, *self.options))
         edited_fixes = {id(fix): edit(fix) for fix in fixes}
@@ -223,18 +223,18 @@ class Search(NamedTuple, Generic[M]):
         )
 
 
-Rebuild = Callable[[Change], M]
+type Rebuild[M: CapacityModel] = Callable[[Change], M]
 """Reads the plan's file with other values. Defaults can depend on a change, so a fix is checked as it will be read."""
 
 
-class Lookahead(NamedTuple, Generic[M]):
+class Lookahead[M: CapacityModel](NamedTuple):
     """The months that a fix must last, and a function that puts a model under the highest demand of some months."""
 
     months: int
     ahead: Callable[[M, int], M]
 
 
-def find_fixes(
+def find_fixes[M: CapacityModel](
     model: M, choice: MoveChoice = ALL_MOVES, rebuild: Rebuild[M] | None = None, horizon: Lookahead[M] | None = None
 ) -> Search[M]:
     """Search for changes with which a model meets all targets until the horizon, or else for as long as possible."""
@@ -242,7 +242,7 @@ def find_fixes(
     return search if choice.allowance is None else search._replace(left_out=tuple(choice.allowance.left_out))
 
 
-def _longest_lasting(
+def _longest_lasting[M: CapacityModel](
     model: M, choice: MoveChoice, rebuild: Rebuild[M] | None, horizon: Lookahead[M] | None
 ) -> Search[M]:
     def search_until(months: int) -> Search[M]:
@@ -267,22 +267,22 @@ def _longest_lasting(
     return longest_search._replace(over_budget=full_search.over_budget, lasts_horizon=False)
 
 
-def _rebuilt(rebuild: Rebuild[M] | None, ahead: Callable[[M], M] | None, change: Change, _: M) -> M:
+def _rebuilt[M: CapacityModel](rebuild: Rebuild[M] | None, ahead: Callable[[M], M] | None, change: Change, _: M) -> M:
     assert rebuild is not None, "only the file of a plan can take keys"
     changed = rebuild(change)
     return changed if ahead is None else ahead(changed)
 
 
-def _risks_more_writes(fix: Fix[M], other: Fix[M]) -> bool:
+def _risks_more_writes[M: CapacityModel](fix: Fix[M], other: Fix[M]) -> bool:
     return fix is not other and fix._write_safety_lost > other._write_safety_lost
 
 
-def on_sufficient_machines(fixes: Sequence[Fix[M]]) -> list[Fix[M]]:
+def on_sufficient_machines[M: CapacityModel](fixes: Sequence[Fix[M]]) -> list[Fix[M]]:
     """Leave out the changes that add machines below a store's minimum, unless there are no others."""
     return [fix for fix in fixes if not fix._adds_undersized_nodes] or list(fixes)
 
 
-def search_of(options: Sequence[Fix[M]], cheapest: Fix[M] | None = None) -> Search[M]:
+def search_of[M: CapacityModel](options: Sequence[Fix[M]], cheapest: Fix[M] | None = None) -> Search[M]:
     """Build a `Search`. `options[0]` is the recommendation, but `fix` prefers a resize that is as safe for writes."""
     resizes = (option for option in options if option.only_resizes and option.change)
     fix = next((resize for resize in resizes if not _risks_more_writes(resize, options[0])), options[0])
@@ -292,7 +292,7 @@ def search_of(options: Sequence[Fix[M]], cheapest: Fix[M] | None = None) -> Sear
     return Search(fix=fix, alternatives=alternatives, options=tuple(options), cheapest=cheapest or fix)
 
 
-def ranked_search(roles: Mapping[str, Fix[M]]) -> Search[M]:
+def ranked_search[M: CapacityModel](roles: Mapping[str, Fix[M]]) -> Search[M]:
     """Return the result of a search from the roles of its fixes: the recommended one, then by class and by cost."""
     ranked_fixes = sorted(
         (fix for role, fix in roles.items() if role != CHEAPEST),
@@ -302,7 +302,7 @@ def ranked_search(roles: Mapping[str, Fix[M]]) -> Search[M]:
     return search_of(options[:MAX_OPTIONS], roles[CHEAPEST])
 
 
-def confirmed(
+def confirmed[M: CapacityModel](
     original: M,
     changed: M,
     remedies: Sequence[Remedy[M]] = (),
@@ -317,7 +317,7 @@ def confirmed(
     return fix if fix is not None and fix.meets_targets else None
 
 
-def _as_read(
+def _as_read[M: CapacityModel](
     original: M, changed: M, remedies: Sequence[Remedy[M]], rebuild: Rebuild[M] | None, ahead: Callable[[M], M] | None
 ) -> Fix[M] | None:
     """Return a changed model as the plan's file with its keys describes it, unchecked. None if the file is invalid."""
@@ -333,7 +333,7 @@ def _as_read(
     return Fix(original=original, model=changed, change=change, remedies=tuple(remedies), grown_model=grown_model)
 
 
-def _search(search: "FixSearch[M]") -> Search[M]:
+def _search[M: CapacityModel](search: FixSearch[M]) -> Search[M]:
     """Return the options for one demand. Sizes may shrink where that is the only way to meet the cost target."""
     fixes = search.fixes
     is_over_budget = bool(fixes) and not any(fix.is_within_budget for fix in fixes)
@@ -350,7 +350,7 @@ def _search(search: "FixSearch[M]") -> Search[M]:
 
 
 @dataclass(frozen=True, eq=False)
-class FixSearch(Generic[M]):
+class FixSearch[M: CapacityModel]:
     """The search for one demand. Each candidate starts with some remedies, and then gets the sizes that it needs.
 
     Without `checks_over_budget`, the `fixes` above the cost target are not confirmed, because at most one is shown.

@@ -2,19 +2,15 @@
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Generic, NamedTuple, Protocol, Self, TypeVar, cast
+from typing import Any, NamedTuple, Protocol, Self, cast
 
 from .checks import Check, Measurable, Target
 from .moves import SETTINGS, Move, MoveChoice
 from .moves import Change as Change
 
-M = TypeVar("M", bound="CapacityModel")
-T = TypeVar("T")
-U = TypeVar("U")
-
 
 @dataclass(frozen=True)
-class Knob(Generic[M]):
+class Knob[M: "CapacityModel"]:
     """A number of which more is better, such as the nodes of a component.
 
     Attributes
@@ -49,7 +45,7 @@ class Knob(Generic[M]):
 
 
 @dataclass(frozen=True)
-class Remedy(Generic[T]):
+class Remedy[T]:
     """A change other than a size, such as more replicas or a cache. It applies to a model, or to a part of one.
 
     Attributes
@@ -77,7 +73,7 @@ class Remedy(Generic[T]):
     summary: str = ""
     generations: int = 0
 
-    def applied_by(self, apply: Callable[[U], U]) -> "Remedy[U]":
+    def applied_by[U](self, apply: Callable[[U], U]) -> Remedy[U]:
         """Return the same remedy for something else, such as the model of a design."""
         return replace(cast("Remedy[U]", self), apply=apply)
 
@@ -111,10 +107,10 @@ class CapacityModel(Measurable, Protocol):
         """The moves that apply to the model."""
 
     @property
-    def members(self) -> Mapping[str, "CapacityModel"]:
+    def members(self) -> Mapping[str, CapacityModel]:
         """The components that have moves of their own, each as a model under its load. Empty for a single one."""
 
-    def relieved_members(self) -> Iterable[Mapping[str, "CapacityModel"]]:
+    def relieved_members(self) -> Iterable[Mapping[str, CapacityModel]]:
         """Yield the `members` with ever lower utilisation targets, where their queues may cause a missed latency."""
 
     def adopted(self, member: str, remedy: Remedy[Any]) -> Remedy[Self]:
@@ -160,7 +156,7 @@ class CapacityModel(Measurable, Protocol):
     def resized(self, original: Self) -> Change:
         """Return the keys of the plan's file for the sizes that differ from those of the original."""
 
-    def size_moves(self, original: Self) -> Sequence["SizeMove"]:
+    def size_moves(self, original: Self) -> Sequence[SizeMove]:
         """Describe the sizes that differ from those of the original."""
 
     def _adds_undersized_nodes(self, original: Self) -> bool:
@@ -178,7 +174,7 @@ class CapacityModel(Measurable, Protocol):
     def _with_guarantees_of(self, original: Self) -> Self:
         """Return the model with the few further nodes that restore the original's guarantees, if there are such."""
 
-    def lost_guarantees(self, original: Self) -> Iterable["LostGuarantee"]:
+    def lost_guarantees(self, original: Self) -> Iterable[LostGuarantee]:
         """Describe the guarantees of the original that are lost with other numbers of nodes and replicas."""
 
 

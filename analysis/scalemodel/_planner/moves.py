@@ -20,7 +20,7 @@ class Move(NamedTuple):
     disruption: Disruption
     can_lose_writes: bool = False
 
-    def classed(self, disruption: Disruption) -> "Move":
+    def classed(self, disruption: Disruption) -> Move:
         """Return the same kind of change in another class."""
         return self._replace(disruption=disruption)
 

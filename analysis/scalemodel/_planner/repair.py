@@ -1,11 +1,11 @@
 """The sizes with which a model meets its targets, and the remedies that it needs where no size is enough."""
 
 from collections.abc import Collection, Iterator, Sequence
-from typing import Generic, NamedTuple
+from typing import NamedTuple
 
 from ..errors import InputError
 from .checks import Check, Target
-from .interface import M, Remedy
+from .interface import CapacityModel, Remedy
 from .moves import MoveChoice
 from .sizing import Sizing, resize
 
@@ -19,7 +19,7 @@ MIN_DOWNTIME_SAVED = 0.1
 """Share of the downtime that a remedy must remove to be combined with others."""
 
 
-class Attempt(NamedTuple, Generic[M]):
+class Attempt[M: CapacityModel](NamedTuple):
     """A model with the sizes and remedies that meet as many targets as possible, and the checks that nothing helps."""
 
     model: M
@@ -27,7 +27,7 @@ class Attempt(NamedTuple, Generic[M]):
     blocked: tuple[Check, ...]
 
 
-def repair(model: M, choice: MoveChoice) -> Attempt[M]:
+def repair[M: CapacityModel](model: M, choice: MoveChoice) -> Attempt[M]:
     """Return the resized model with the remedies that it needs. A target that nothing helps is given up."""
     chosen_remedies = list[Remedy[M]]()
     blocked_checks = list[Check]()
@@ -53,7 +53,7 @@ def repair(model: M, choice: MoveChoice) -> Attempt[M]:
     return Attempt(sizing.model, tuple(chosen_remedies), tuple(blocked_checks))
 
 
-def _add_remedies(
+def _add_remedies[M: CapacityModel](
     model: M,
     choice: MoveChoice,
     chosen_remedies: list[Remedy[M]],
@@ -83,14 +83,16 @@ def _add_remedies(
         sizing, chosen_remedies = partial_progress
 
 
-def with_remedies(model: M, remedies: Sequence[Remedy[M]]) -> M:
+def with_remedies[M: CapacityModel](model: M, remedies: Sequence[Remedy[M]]) -> M:
     """Return a model with some remedies. Raise InputError if no such design can exist."""
     for remedy in remedies:
         model = remedy.apply(model)
     return model
 
 
-def _resized_with(model: M, remedies: Sequence[Remedy[M]], given_up: Collection[Target]) -> Sizing[M] | None:
+def _resized_with[M: CapacityModel](
+    model: M, remedies: Sequence[Remedy[M]], given_up: Collection[Target]
+) -> Sizing[M] | None:
     """Return the model resized with some remedies, or None if no such design can exist."""
     try:
         changed_model = with_remedies(model, remedies)
@@ -99,7 +101,7 @@ def _resized_with(model: M, remedies: Sequence[Remedy[M]], given_up: Collection[
     return resize(changed_model, given_up)
 
 
-def _helps(blocked: Sequence[Check], model: M) -> bool:
+def _helps[M: CapacityModel](blocked: Sequence[Check], model: M) -> bool:
     """Return whether a model meets one of the blocked checks, or has clearly less downtime than one of them."""
     for old_check in blocked:
         new_check = Check(model, old_check.target, old_check.situation)

@@ -1,7 +1,7 @@
 """The rule that picks the recommendation: the best change of the least disruptive class that is safe and sure."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from .moves import (
     ARCHITECTURE,
@@ -81,17 +81,13 @@ class RatedFix(Rated, Protocol):
         """The share of the hot-key placements in which the targets are met; None where placement plays no part."""
 
 
-R = TypeVar("R", bound=Rated)
-F = TypeVar("F", bound=RatedFix)
-
-
-def roles_of(candidates: Sequence[F]) -> dict[str, F]:
+def roles_of[F: RatedFix](candidates: Sequence[F]) -> dict[str, F]:
     """Return the changes that are worth showing by their roles, the recommended one first. One can have several."""
     roles = _roles_keeping_writes(candidates)
     return roles and roles | {RECOMMENDED: _sure_enough(roles)}
 
 
-def _sure_enough(roles: Mapping[str, F]) -> F:
+def _sure_enough[F: RatedFix](roles: Mapping[str, F]) -> F:
     """Return the recommended change, or the least disruptive one that is clearly surer if it passes only by luck."""
     recommended = roles[RECOMMENDED]
     others = [
@@ -109,7 +105,7 @@ def _risk(candidate: RatedFix) -> float:
     return 0.0 if candidate.chance is None else 1 - candidate.chance
 
 
-def _roles_keeping_writes(candidates: Sequence[F]) -> dict[str, F]:
+def _roles_keeping_writes[F: RatedFix](candidates: Sequence[F]) -> dict[str, F]:
     roles = _roles_by_class(candidates)
     if len(candidates) < 2 or not roles[RECOMMENDED]._write_safety_lost:
         return roles
@@ -120,13 +116,13 @@ def _roles_keeping_writes(candidates: Sequence[F]) -> dict[str, F]:
     return safe_roles | plain_roles | {WEAKER: roles[RECOMMENDED]}
 
 
-def _keeping_writes(candidates: Sequence[F]) -> list[F]:
+def _keeping_writes[F: RatedFix](candidates: Sequence[F]) -> list[F]:
     """Return the changes that keep the acknowledged writes that the plan keeps, or else come closest."""
     least_loss = min(candidate._write_safety_lost for candidate in candidates)
     return [candidate for candidate in candidates if candidate._write_safety_lost == least_loss]
 
 
-def _roles_by_class(candidates: Sequence[F]) -> dict[str, F]:
+def _roles_by_class[F: RatedFix](candidates: Sequence[F]) -> dict[str, F]:
     uneven_candidates = [candidate for candidate in candidates if _makes(candidate, UNEVEN_ZONES)]
     candidates = [candidate for candidate in candidates if not _makes(candidate, UNEVEN_ZONES)] or candidates
     if not candidates:
@@ -156,12 +152,12 @@ def _roles_by_class(candidates: Sequence[F]) -> dict[str, F]:
     return {RECOMMENDED: recommended, **roles, CHEAPEST: min(candidates, key=_expense)}
 
 
-def recommended_of(candidates: Sequence[F]) -> F:
+def recommended_of[F: RatedFix](candidates: Sequence[F]) -> F:
     """Return the best change of one class, of those that keep the plan's guarantees if any does."""
     return safest_of(candidates, _best_in_family)
 
 
-def safest_of(candidates: Sequence[F], choose: Callable[[Sequence[F]], F]) -> F:
+def safest_of[F: RatedFix](candidates: Sequence[F], choose: Callable[[Sequence[F]], F]) -> F:
     """Choose among the changes that keep the plan's guarantees, or else its acknowledged writes."""
     best = choose(candidates)
     if len(candidates) == 1 or not best._gives_up_guarantee:  # the usual case, which spares checking the others
@@ -170,7 +166,7 @@ def safest_of(candidates: Sequence[F], choose: Callable[[Sequence[F]], F]) -> F:
     return choose([candidate for candidate in candidates if not candidate._gives_up_guarantee] or candidates)
 
 
-def _best_in_family(candidates: Sequence[R]) -> R:
+def _best_in_family[R: Rated](candidates: Sequence[R]) -> R:
     """Return the best change. Price alone does not add another family of machines to it."""
     return best_of([one for one in candidates if not any(_adds_family(one, other) for other in candidates)])
 
@@ -182,7 +178,7 @@ def _adds_family(candidate: Rated, other: Rated) -> bool:
     return bool(other_names and other_names < names and added_names & {MACHINE_FAMILY.name, ARCHITECTURE.name})
 
 
-def best_of(candidates: Sequence[R]) -> R:
+def best_of[R: Rated](candidates: Sequence[R]) -> R:
     """Return the best of the cheapest changes. One to another CPU architecture must itself save more than a tie."""
     best = best_tie(candidates)
     if not changes_architecture(best):
@@ -196,7 +192,7 @@ def changes_architecture(candidate: Rated) -> bool:
     return _makes(candidate, ARCHITECTURE)
 
 
-def best_tie(candidates: Sequence[R]) -> R:
+def best_tie[R: Rated](candidates: Sequence[R]) -> R:
     """Return the cheapest change. A tie goes to today's machine or CPU architecture, then to fewer nodes and moves.
 
     Nodes are added as the load grows, whereas a larger machine is paid in full from the first shortage. The generation
@@ -205,7 +201,7 @@ def best_tie(candidates: Sequence[R]) -> R:
     return min(_ties(candidates), key=_tie_order)
 
 
-def tie_with_fewer_nodes(candidates: Sequence[R], best: Rated) -> R | None:
+def tie_with_fewer_nodes[R: Rated](candidates: Sequence[R], best: Rated) -> R | None:
     """Return the change that loses a tie only because it replaces the machines. It often lasts longer than the best."""
     ties = [
         candidate
@@ -217,7 +213,7 @@ def tie_with_fewer_nodes(candidates: Sequence[R], best: Rated) -> R | None:
     return min(ties, key=_tie_order, default=None)
 
 
-def _ties(candidates: Sequence[R]) -> list[R]:
+def _ties[R: Rated](candidates: Sequence[R]) -> list[R]:
     lowest_expense = min(map(_expense, candidates))
     has_prices = all(candidate.hardware_cost is not None for candidate in candidates)
     max_expense = TIE_COST_RATIO * lowest_expense if has_prices else lowest_expense
@@ -239,7 +235,7 @@ def _tie_order(candidate: Rated) -> tuple[bool, int, int, int, int, float]:
     )
 
 
-def _best_by_class(candidates: Sequence[F]) -> dict[str, F]:
+def _best_by_class[F: RatedFix](candidates: Sequence[F]) -> dict[str, F]:
     """Return the best of the lowest class, and of each higher class that costs clearly less than all below it."""
     best_by_class: dict[str, F] = {}
     for disruption in DISRUPTIONS[1:]:

@@ -2,6 +2,7 @@
 
 from functools import cache
 from typing import Any
+lazy from importlib import metadata
 
 from .._base.check import warn
 from .value_digest import RELEASE_KEY, uncached_state
@@ -9,8 +10,6 @@ from .value_digest import RELEASE_KEY, uncached_state
 
 @cache
 def _release() -> str:
-    from importlib import metadata  # imported late, because it is slow to load
-
     try:
         return metadata.version("scalemodel")
     except metadata.PackageNotFoundError:  # a checkout that is not installed

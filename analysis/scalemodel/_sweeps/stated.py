@@ -2,12 +2,12 @@
 
 import weakref
 from collections.abc import Callable
-from typing import Any, TypeAlias
+from typing import Any
 
-StatedKeys: TypeAlias = dict[str, Any]
+type StatedKeys = dict[str, Any]
 """JSON values by dotted keys, such as ``{"workload.rate": 1000}``."""
 
-Origin: TypeAlias = Callable[[], StatedKeys | None]
+type Origin = Callable[[], StatedKeys | None]
 """Returns the keys, or None if they are no longer known."""
 
 SEARCH_KEY = "search"

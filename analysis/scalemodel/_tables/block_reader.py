@@ -5,10 +5,12 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Protocol
 
 import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
+lazy from pyarrow import csv as arrow
 
 from .._base.arrays import Floats
 from .._base.check import quoted
-from .._base.lazy import pa, pc
 from .._io.encoding import check_decoded
 from ..errors import InputError
 from .layout import TableLayout
@@ -83,8 +85,6 @@ class BlockReader:
 
     def _batches(self) -> Iterator[Any]:
         """Yield batches of the rows that have not been read yet."""
-        from pyarrow import csv as arrow
-
         layout = self.table.layout
         column_names = list(dict.fromkeys([*self.kinds, self.first_column]))
         decimal_point = next(filter(None, self.signs.values()), ".")

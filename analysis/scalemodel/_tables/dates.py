@@ -13,10 +13,11 @@ from functools import partial
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.arrays import Floats
 from .._base.check import NeedsOption, must_be, quoted
-from .._base.lazy import pa, pc
 from .._base.progress import Stage
 from .._io.encoding import check_decoded
 from ..errors import InputError

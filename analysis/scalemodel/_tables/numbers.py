@@ -11,9 +11,10 @@ from functools import cache
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.arrays import Floats
-from .._base.lazy import pa, pc
 
 SIGNS = (".", ",")
 

@@ -1,7 +1,7 @@
 """The three downtimes of a placement: of a key, of a page that reads several keys, and of some key."""
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
 
@@ -11,9 +11,7 @@ from ..errors import InputError
 from ..failures import Failures, as_failures
 from ..streams import stream
 from ..topology import Topology
-
-if TYPE_CHECKING:  # the placement package is slow to import, and a plan does not need it
-    from ..placement import Neighbours
+lazy from ..placement import Neighbours
 
 MAX_CELLS = 2**23
 """The replicas of all sets times the states of the cluster in which they are looked at."""
@@ -53,7 +51,7 @@ class KeyDowntimes(NamedTuple):
 
 
 def key_downtimes(
-    keys: "Neighbours",
+    keys: Neighbours,
     topology: Topology,
     failures: Failures | float | Mapping[str, object] | None = None,
     *,

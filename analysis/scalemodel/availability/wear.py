@@ -4,9 +4,9 @@ import math
 from dataclasses import dataclass
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base.check import duration, quoted, whole
-from .._base.lazy import pd
 from ..display import Shown, nines
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Exponential, Weibull
@@ -60,7 +60,7 @@ class SimulatedDurability(Shown):
         """The verdict in one line."""
         return f"{self.code}: loss probability {self.loss_probability:.3g} ± {100 * self.relative_error:.1g}%"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row of figures, with a 95% interval.
 
         The columns are ``code`` (text), ``mission_years``, ``loss_probability`` with the ends of its interval,

@@ -17,60 +17,56 @@
 0.27
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.type_checks import check_kinds
-
-if TYPE_CHECKING:
-    from ..workload import Trace as Trace
-    from ..workload import TraceDescription as TraceDescription
-    from ..workload import Zipf as Zipf
-    from ..workload import irm_trace as irm_trace
-    from .admission import AdaptSize as AdaptSize
-    from .admission import Admission as Admission
-    from .admission import Bloom as Bloom
-    from .admission import Probability as Probability
-    from .admission import SizeLimit as SizeLimit
-    from .admission import SizeProbability as SizeProbability
-    from .admission import TinyLFU as TinyLFU
-    from .che_error import ModelError as ModelError
-    from .che_error import model_error as model_error
-    from .che_model import CheResult as CheResult
-    from .che_model import che as che
-    from .cold_start import WarmUp as WarmUp
-    from .cold_start import warm_up as warm_up
-    from .cost import CacheCost as CacheCost
-    from .cost import cache_cost as cache_cost
-    from .curve import MissRatioCurve as MissRatioCurve
-    from .exact import exact_lru as exact_lru
-    from .expiring import ExpiringResult as ExpiringResult
-    from .expiring import expiring_lru as expiring_lru
-    from .fetch_delay import DelayedHits as DelayedHits
-    from .fetch_delay import delayed_hits as delayed_hits
-    from .invalidation import FreshnessResult as FreshnessResult
-    from .invalidation import compare_freshness as compare_freshness
-    from .invalidation import freshness as freshness
-    from .law_curve import che_curve as che_curve
-    from .misses import Misses as Misses
-    from .network import CacheNetwork as CacheNetwork
-    from .network import cache_tree as cache_tree
-    from .network import tandem as tandem
-    from .observed_hits import observed_curve as observed_curve
-    from .policies import POLICIES as POLICIES
-    from .policies import Policy as Policy
-    from .policies import catalogue as catalogue
-    from .policy_curves import PolicyCurves as PolicyCurves
-    from .policy_curves import compare_curves as compare_curves
-    from .replay import CacheResult as CacheResult
-    from .replay import simulate as simulate
-    from .replay import sweep as sweep
-    from .stampedes import Stampede as Stampede
-    from .stampedes import expiry_wave as expiry_wave
-    from .stampedes import stampede as stampede
-    from .streamed_curve import read_lru_curve as read_lru_curve
-    from .trace_curve import miss_ratio_curve as miss_ratio_curve
-    from .ttl import TTLResult as TTLResult
-    from .ttl import ttl_cache as ttl_cache
-    from .write_strategies import STRATEGIES as STRATEGIES
+lazy from ..workload import Trace as Trace
+lazy from ..workload import TraceDescription as TraceDescription
+lazy from ..workload import Zipf as Zipf
+lazy from ..workload import irm_trace as irm_trace
+lazy from .admission import AdaptSize as AdaptSize
+lazy from .admission import Admission as Admission
+lazy from .admission import Bloom as Bloom
+lazy from .admission import Probability as Probability
+lazy from .admission import SizeLimit as SizeLimit
+lazy from .admission import SizeProbability as SizeProbability
+lazy from .admission import TinyLFU as TinyLFU
+lazy from .che_error import ModelError as ModelError
+lazy from .che_error import model_error as model_error
+lazy from .che_model import CheResult as CheResult
+lazy from .che_model import che as che
+lazy from .cold_start import WarmUp as WarmUp
+lazy from .cold_start import warm_up as warm_up
+lazy from .cost import CacheCost as CacheCost
+lazy from .cost import cache_cost as cache_cost
+lazy from .curve import MissRatioCurve as MissRatioCurve
+lazy from .exact import exact_lru as exact_lru
+lazy from .expiring import ExpiringResult as ExpiringResult
+lazy from .expiring import expiring_lru as expiring_lru
+lazy from .fetch_delay import DelayedHits as DelayedHits
+lazy from .fetch_delay import delayed_hits as delayed_hits
+lazy from .invalidation import FreshnessResult as FreshnessResult
+lazy from .invalidation import compare_freshness as compare_freshness
+lazy from .invalidation import freshness as freshness
+lazy from .law_curve import che_curve as che_curve
+lazy from .misses import Misses as Misses
+lazy from .network import CacheNetwork as CacheNetwork
+lazy from .network import cache_tree as cache_tree
+lazy from .network import tandem as tandem
+lazy from .observed_hits import observed_curve as observed_curve
+lazy from .policies import POLICIES as POLICIES
+lazy from .policies import Policy as Policy
+lazy from .policies import catalogue as catalogue
+lazy from .policy_curves import PolicyCurves as PolicyCurves
+lazy from .policy_curves import compare_curves as compare_curves
+lazy from .replay import CacheResult as CacheResult
+lazy from .replay import simulate as simulate
+lazy from .replay import sweep as sweep
+lazy from .stampedes import Stampede as Stampede
+lazy from .stampedes import expiry_wave as expiry_wave
+lazy from .stampedes import stampede as stampede
+lazy from .streamed_curve import read_lru_curve as read_lru_curve
+lazy from .trace_curve import miss_ratio_curve as miss_ratio_curve
+lazy from .ttl import TTLResult as TTLResult
+lazy from .ttl import ttl_cache as ttl_cache
+lazy from .write_strategies import STRATEGIES as STRATEGIES
 
 check_kinds(__name__)

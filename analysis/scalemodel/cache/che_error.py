@@ -5,10 +5,11 @@ from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .. import streams
 from .._base.arrays import Floats, Ints
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes
 from ..workload import Trace
 from ..workload.trace import TraceLike, as_trace
@@ -54,7 +55,7 @@ class ModelError(Shown):
         order_text = f"request order {effect} the miss ratio by {100 * abs(self.locality):.2f} points"
         return f"{self.policy}: mean model error {100 * self.mean_absolute_error:.2f} percentage points; {order_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per size.
 
         The columns are ``size_objects`` and three miss ratios: ``trace`` (`simulated`), ``shuffled`` and ``model``
@@ -63,7 +64,7 @@ class ModelError(Shown):
         ratios = {"trace": self.simulated, "shuffled": self.shuffled, "model": self.modelled}
         return pd.DataFrame({"size_objects": self.sizes} | ratios)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the three miss ratios against the cache size.
 
         Parameters

@@ -7,10 +7,11 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..workload.popularity import PopularityLike, as_popularity
@@ -184,7 +185,7 @@ class WarmUp(Shown):
     def _overload_duration_text(self) -> str:
         return "indefinitely" if self.overloaded_for == math.inf else f"for at least {format_time(self.overloaded_for)}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the hit ratio and the load on the origin over time.
 
         The columns are ``time_s`` (since the loss), ``hit_ratio`` and ``origin_rate`` (misses per second). The rows end
@@ -195,7 +196,7 @@ class WarmUp(Shown):
         ratio = self.hit_ratio(times)
         return pd.DataFrame({"time_s": times, "hit_ratio": ratio, "origin_rate": self.rate * (1 - ratio)})
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the origin load over time, and shade the part that exceeds the origin's capacity.
 
         Parameters

@@ -4,10 +4,11 @@ import math
 from dataclasses import dataclass
 
 import numpy as np
+lazy import pandas as pd
+lazy import scipy
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import pd, scipy
 from ..display import format_count, format_share
 from ..errors import InputError
 from ..workload import ObjectSize
@@ -97,7 +98,7 @@ class ExpiringResult(CheResult):
         stale_text = f"{format_share(self.stale_share)} of hits are stale"
         return f"LRU of size {format_count(self.size)}{expiry}, {self.writes}: {miss_text}, {stale_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the result as a one-row table.
 
         The columns are ``size`` (objects or bytes), ``ttl_s``, ``writes`` (the strategy), ``hit_ratio`` (of the reads)

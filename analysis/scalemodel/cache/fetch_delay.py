@@ -3,9 +3,9 @@
 from dataclasses import dataclass
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base import check as _check
-from .._base.lazy import pd
 from .._base.same_time import just_under
 from ..display import Shown, format_share, format_time
 from ..errors import InputError
@@ -53,7 +53,7 @@ class DelayedHits(Shown):
         waits_text = f"{delayed_share} delayed hits, mean wait {format_time(self.mean_wait)}"
         return f"Fetch time {format_time(self.fetch_time)}: {hits_text} immediate hits, {waits_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the result as a one-row table.
 
         The columns ``requests``, ``hits``, ``delayed``, ``fetches`` and ``origin_requests_without_collapsing`` count

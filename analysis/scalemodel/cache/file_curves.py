@@ -152,7 +152,7 @@ class FileCurves:
             sizes_at = self._default_sizes if has_default_sizes else lambda _: curve.sizes
             warn_of_large_objects(self.object_sizes, share, sizes_at, self.settings.options)
 
-    def converted(self, convert: Callable[[Trace], Trace]) -> "FileCurves":
+    def converted(self, convert: Callable[[Trace], Trace]) -> FileCurves:
         """Return the curves of the same requests with other sizes."""
         return replace(self, samples=self.samples._replace(traces=[*map(convert, self.samples.traces)]))
 

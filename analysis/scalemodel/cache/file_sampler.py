@@ -9,7 +9,7 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Event
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -33,8 +33,6 @@ from ..workload.responses import SHOWS_HTTP, Uncacheable, is_http_log
 from ..workload.streaming import until_settled
 from .sampled_curves import Sampling
 from .size_sketch import SizeSketch
-
-T = TypeVar("T")
 
 SPAN = np.dtype([("requests", np.int64), ("reads", np.int64), ("is_sampled", np.bool_)])
 """The requests of a file that a kept one stands for: itself, and those since the kept one before it."""
@@ -91,7 +89,7 @@ class TraceTotals:
         if requests.sizes is not None:
             self.sizes.add(requests.keys, requests.sizes)
 
-    def add(self, other: "TraceTotals") -> None:
+    def add(self, other: TraceTotals) -> None:
         """Take the totals of another file."""
         self.operation_counts += other.operation_counts
         self.responses.counts += other.responses.counts
@@ -224,7 +222,7 @@ def are_plain_reads(operations: NDArray[np.uint8]) -> bool:
     return bool((operations % FOREIGN | STORES == GET).all())
 
 
-def read_samples(
+def read_samples[T](
     files: FileSet,
     format: str,
     design: SampleDesign,
@@ -262,7 +260,7 @@ def read_samples(
 
 def _file_samples(
     reader: FileReader, design: SampleDesign, paths: Sequence[Path], executor: Any
-) -> Generator[tuple[Path, _FileSample], None, None]:
+) -> Generator[tuple[Path, _FileSample]]:
     """Yield the sample of each file, in the order in which they finish."""
     if executor is None:
         yield from ((path, _sample_of_file(reader, design, path, is_local=True)) for path in paths)

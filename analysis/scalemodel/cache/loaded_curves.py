@@ -136,7 +136,7 @@ class LoadedCurves:
             objects = ObjectSizes.of(self.trace.object_sizes)
             warn_of_large_objects(objects, self._samples.share, sizes_at, self.settings.options)
 
-    def converted(self, convert: Callable[[Trace], Trace]) -> "LoadedCurves":
+    def converted(self, convert: Callable[[Trace], Trace]) -> LoadedCurves:
         """Return the curves of the same requests with other sizes."""
         return replace(self, trace=convert(self.trace))
 
@@ -161,7 +161,7 @@ class LoadedCurves:
         return warmup_length(self.settings.options.get("warmup", 0), self.trace.requests)
 
     @cached_property
-    def _of_cacheable(self) -> "LoadedCurves | None":
+    def _of_cacheable(self) -> LoadedCurves | None:
         """The curves of the requests that can hit, unless these are all."""
         if (can_hit := self.trace._can_hit) is None:
             return None

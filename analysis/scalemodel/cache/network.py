@@ -6,11 +6,11 @@ from dataclasses import dataclass
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pandas as pd
 
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.labels import in_order_of
-from .._base.lazy import pd
 from ..display import Shown, format_share
 from ..errors import InputError
 from ..workload.popularity import PopularityLike, as_popularity
@@ -50,7 +50,7 @@ class CacheNetwork(Shown):
         naive_text = f"{format_share(self.naive_miss_ratio)} if the caches were independent"
         return f"{len(self.names)} caches: {format_share(self.miss_ratio)} of requests reach the origin ({naive_text})"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per cache.
 
         The columns are ``cache`` (its name), ``size`` (objects), ``reaching_share`` (the fraction of all requests that

@@ -3,16 +3,15 @@
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import Literal, NamedTuple
 
 import numpy as np
 
 from .._base import check as _check
 from ..display import format_share
 from ..errors import InputError
-
-if TYPE_CHECKING:
-    from .curve import MissRatioCurve
+lazy from .curve import MissRatioCurve
+lazy from .replay import MAX_CACHE_SIZE, cache_sizes
 
 MEMORY_EXPONENT = 0.2
 FLATTEST_EXPONENT = 0.0
@@ -129,7 +128,7 @@ def observed_curve(
     sizes: Iterable[int] | None = None,
     ttl: float = math.inf,
     rate: float | None = None,
-) -> "MissRatioCurve":
+) -> MissRatioCurve:
     """Estimate the miss ratio at other cache sizes from the hit ratio of a running cache.
 
     Parameters
@@ -166,9 +165,6 @@ def observed_curve(
     >>> [f"{1 - curve.at(size):.0%}" for size in (13e9, 26e9, 52e9)]
     ['83%', '87%', '90%']
     """
-    from .curve import MissRatioCurve  # imported on use: a plan needs only the rule, and no replay
-    from .replay import MAX_CACHE_SIZE, cache_sizes
-
     _check.one_of(by, "by", ("objects", "bytes"))
     size = _check.whole(round(_check.number(size, "size", 1.0)), "size", 1, int(MAX_CACHE_SIZE / MAX_TESTED_FACTOR))
     hit_ratio = _check.share(hit_ratio, "hit_ratio")

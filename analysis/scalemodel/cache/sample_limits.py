@@ -26,7 +26,7 @@ class ObjectSizes(NamedTuple):
     cumulative_bytes: Floats
 
     @classmethod
-    def of(cls, sizes: Ints, weights: Floats | None = None) -> "ObjectSizes":
+    def of(cls, sizes: Ints, weights: Floats | None = None) -> ObjectSizes:
         """Sort some objects. In a sample, their `weights` are the bytes that each stands for."""
         if weights is None:
             sizes = np.sort(sizes)

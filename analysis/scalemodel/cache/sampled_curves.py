@@ -5,10 +5,10 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 import numpy as np
+lazy import scipy
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
-from .._base.lazy import scipy
 from .._base.progress import steps
 from ..errors import InputError
 from ..hashing import hash_keys

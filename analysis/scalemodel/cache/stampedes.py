@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from functools import partial
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base import check as _check
-from .._base.lazy import pd
 from ..display import Shown
 
 _STRATEGIES = ("plain", "lock", "lease", "xfetch")
@@ -52,7 +52,7 @@ class Stampede(Shown):
         requests_text = f"{self.waiting:.3g} requests wait, {self.stale:.3g} get stale data"
         return f"{self.strategy}: {self.regenerations:.3g} refreshes per expiry, {requests_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the result as a one-row table.
 
         The columns are ``strategy``, ``regenerations``, ``waiting`` and ``stale`` (all three per expiry), ``expires``

@@ -45,7 +45,7 @@ class Source:
         return isinstance(self.arrivals, float | Latency)
 
     @classmethod
-    def of(cls, arrivals: Arrivals, duration: float | None) -> "Source":
+    def of(cls, arrivals: Arrivals, duration: float | None) -> Source:
         """Validate the caller's arrivals and return their source."""
         if duration is not None:
             duration = _check.duration(duration, "duration", may_be_zero=False)

@@ -5,9 +5,9 @@ from functools import cached_property
 from typing import Any
 
 import numpy as np
+lazy import scipy
 
 from .._base.arrays import Floats
-from .._base.lazy import scipy
 from ..display import format_time
 from ..latency import Latency
 

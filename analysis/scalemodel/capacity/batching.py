@@ -26,10 +26,12 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 import numpy as np
+lazy import pandas as pd
+lazy import scipy
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency import Constant, Exponential, Latency, Mixture
@@ -185,12 +187,12 @@ class Batching(Shown):
         p99 = format_time(self.response.quantile(0.99))
         return f"{size_text}: p99 {p99}, utilisation {format_share(self.utilisation)}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row; times are infinite if the server is overloaded."""
         row = {"linger_ms": 1e3 * self.linger, "mean_size": self.mean_size, "utilisation": self.utilisation}
         return pd.DataFrame([row | {"mean_delay_ms": 1e3 * self.delay.mean(), "p99_ms": 1e3 * self.time_within(0.99)}])
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the tails of the batching delay and of the total response time."""
         return self.response.plot(self.delay.plot(ax, "batching delay"), "total")
 
@@ -230,14 +232,14 @@ class LingerChoice(Shown):
             return f"No linger meets {target}: {linger} gives {format_time(self.best.time_within(self.p))}"
         return f"Linger {linger}: {target} is met at a utilisation of {format_share(self.best.utilisation)}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row per linger."""
         frame = pd.concat([batching.to_frame() for batching in self.tried], ignore_index=True)
         times = np.array([batching.time_within(self.p) for batching in self.tried])
         columns = {f"p{100 * self.p:g}_ms": 1e3 * times, "kept": times <= self.promise}
         return frame.drop(columns="p99_ms").assign(**columns)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the percentile against the linger time, with the target as a line."""
         ax = axes(ax)
         rows = self.to_frame()

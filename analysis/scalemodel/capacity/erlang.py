@@ -5,11 +5,11 @@ from typing import Any, overload
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import scipy
 
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.labels import in_order_of
-from .._base.lazy import scipy
 from ..errors import InputError
 
 MAX_RECURSION_SERVERS = 100

@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_count
 from ..errors import InputError
 from ..units import years
@@ -106,7 +107,7 @@ class Growth(Shown):
         range_text = "" if self.certain else f" ({_format_months(soonest)} to {_format_months(latest)})"
         return f"{nodes_text} at capacity {timing}{range_text}; {outlook_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per year: the peak in operations per second, and the nodes needed."""
         rows = []
         for year in range(self.horizon + 1):
@@ -121,7 +122,7 @@ class Growth(Shown):
             omitted_columns += ["nodes_p5", "nodes_p95"]
         return pd.DataFrame(rows).drop(columns=omitted_columns)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the peak load over the years, with the limit of the current nodes."""
         ax = axes(ax)
         time = np.linspace(0, self.horizon, 101)

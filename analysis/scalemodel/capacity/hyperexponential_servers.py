@@ -10,9 +10,9 @@ import itertools
 from collections.abc import Iterable
 
 import numpy as np
+lazy import scipy
 
 from .._base.arrays import Floats, Ints
-from .._base.lazy import scipy
 from .._base.special import gammaln
 from ..latency import Latency
 

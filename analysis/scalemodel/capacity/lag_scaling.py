@@ -10,10 +10,11 @@ import math
 from dataclasses import dataclass, replace
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
-from .._base.lazy import Axes, pd
 from .._base.same_time import SAME_TIME
 from ..display import PALETTE, Shown, axes, format_time
 from ..errors import InputError
@@ -199,11 +200,11 @@ class ScaledOnLag(Shown):
         count_text = f"1 {noun} is" if limiting_count == 1 else f"{limiting_count:,} {noun}s are"
         return f"{count_text} not enough: the backlog {'grows' if lag_change else 'does not shrink'}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each change."""
         return pd.DataFrame({"time_s": self.times, "lag": self.lag, "replicas": self.replicas, "ready": self.ready})
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the lag over time."""
         ax = axes(ax)
         ax.plot(self.times, self.lag, color=PALETTE[0])

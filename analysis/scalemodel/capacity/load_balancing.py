@@ -7,10 +7,11 @@ from typing import Any, Literal, Protocol, get_args, runtime_checkable
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base.arrays import Floats, Ints, Words
 from .._base.check import one_of, share, whole
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes, band
 from ..errors import InputError
 from ..streams import random_keys
@@ -103,7 +104,7 @@ class Dispatch(Shown):
         run_text = f"{self.jobs:,} jobs over {len(self.nodes)} nodes, {len(self.loads)} runs"
         return f"{self.policy}: {run_text}: peak-to-mean {middle:.3f} (90% between {low:.3f} and {high:.3f})"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per measure: its mean over the runs, the standard error and the 90% interval."""
         rows = []
         for measure in ("peak_to_mean", "excess", "most"):
@@ -113,7 +114,7 @@ class Dispatch(Shown):
         columns = ["policy", "measure", "mean", "standard_error", "median", "value_low", "value_high"]
         return pd.DataFrame(rows, columns=columns)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the share of nodes that have at least each number of jobs."""
         ax = axes(ax)
         ax.step(np.arange(len(self.tail)), self.tail, where="post", label=self.policy)
@@ -175,7 +176,7 @@ class DispatchQueue(Shown):
         nodes_text = f"{len(self.nodes)} nodes at utilisation {self.utilisation:g}"
         return f"{self.policy}: {nodes_text}, {len(self.tails)} runs: {response_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the share of nodes with at least each queue length, down to one node in a million.
 
         The bounds are two standard errors from the mean over the runs.
@@ -186,7 +187,7 @@ class DispatchQueue(Shown):
         bounds = {"share_low": np.maximum(mean - 2 * error, 0), "share_high": np.minimum(mean + 2 * error, 1)}
         return pd.DataFrame({"policy": self.policy, "jobs": np.arange(row_count), "share_of_nodes": mean} | bounds)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the share of nodes that have at least each number of jobs."""
         ax = axes(ax)
         frame = self.to_frame()
@@ -330,7 +331,7 @@ class _Run:
     d: int
     utilisation: float | None = None
 
-    def __call__(self, policy: Policy, seed: int) -> "pd.DataFrame":
+    def __call__(self, policy: Policy, seed: int) -> pd.DataFrame:
         weights = np.asarray(self.topology.weights)
         share_thresholds = _share_thresholds(self.topology.shares)
         policy_arguments = _POLICY_CODES[policy], 1 if policy == "random" else self.d, weights, share_thresholds

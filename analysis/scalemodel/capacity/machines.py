@@ -4,8 +4,10 @@ import math
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_count, plot_text
 from ..errors import InputError, InputTypeError
 from .scalability import USL
@@ -84,7 +86,7 @@ class MachineChoice(Shown):
         extrapolation_note = "; extrapolated beyond the measured sizes" if best.extrapolated else ""
         return f"Use {best.nodes:,.0f} × {best.machine}{failure_note}: {best.cost:,.2f}{extrapolation_note}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per machine type. Costs have the same currency and period as the prices."""
         return pd.DataFrame(
             {
@@ -98,7 +100,7 @@ class MachineChoice(Shown):
             for offer in self.offers
         )
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the cost breakdown of each machine type."""
         ax = axes(ax)
         feasible_offers = [offer for offer in self.offers if offer.nodes < math.inf]

@@ -7,8 +7,10 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import Shown, format_count, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike, latency_of
@@ -101,11 +103,11 @@ class NodesNeeded(Shown):
         cause = f"the hottest key needs {key_load_text}, and the limit per node is {self.may:,.0f}"
         return f"No number of nodes is enough for {load_text}: {cause}; cache it, split it, or wait for fewer replicas"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the load of the mean node, the busiest node and the hottest key alone."""
         return self.loaded.to_frame()
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the utilisation of the mean node, the busiest node and the hottest key alone."""
         return self.loaded.plot(ax, self.may / self.loaded.cluster.capacity)
 

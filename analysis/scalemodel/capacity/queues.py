@@ -5,8 +5,10 @@ from abc import abstractmethod
 from dataclasses import dataclass
 from functools import cached_property
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import Shown, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency import Latency
@@ -132,7 +134,7 @@ class Queue(Shown):
             return f"Overloaded: {load_text}; the queue grows by {format_count(self.growth)} requests/s"
         return f"{load_text}: p99 {format_time(self.response.quantile(0.99))}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row with the utilisation and the percentiles in milliseconds."""
         row = {"arrival_rate": self.arrival_rate, "utilisation": self.utilisation, "mean_queue": self.mean_queue}
         for name in ("waiting", "response"):
@@ -140,7 +142,7 @@ class Queue(Shown):
                 row[f"{name}_p{100 * p:g}_ms"] = 1e3 * getattr(self, name).quantile(p) if self.steady else math.inf
         return pd.DataFrame([row])
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the tail of the response time."""
         return self.response.plot(ax)
 

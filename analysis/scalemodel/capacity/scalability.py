@@ -7,11 +7,13 @@ from typing import Any, Literal
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import pandas as pd
+lazy import scipy
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.labels import in_order_of
-from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_count
 from ..errors import InputError
 from .usl_fitting import LeastSquares, usl_parameters
@@ -131,7 +133,7 @@ class USL(Shown):
             return f"{verdict}; each adds more than half as much as the first"
         return f"{verdict}; beyond {self.half_load:,.0f}, each adds less than half as much as the first"
 
-    def to_frame(self, loads: ArrayLike | None = None) -> "pd.DataFrame":
+    def to_frame(self, loads: ArrayLike | None = None) -> pd.DataFrame:
         """Return throughput and efficiency at the given loads; by default, powers of two up to the peak."""
         if loads is None:
             highest_load = min(self.peak_load, 1024.0)
@@ -139,14 +141,14 @@ class USL(Shown):
         n = _checked_loads(loads).ravel()
         return pd.DataFrame({"load": n, "throughput": self.throughput(n), "efficiency": self.efficiency(n)})
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the throughput against the load, and mark its peak."""
         ax = axes(ax)
         n = np.linspace(1, min(1.3 * self.peak_load, 1024.0), 200)
         ax.plot(n, self.throughput(n))
         return self._add_labels(ax)
 
-    def _add_labels(self, ax: "Axes") -> "Axes":
+    def _add_labels(self, ax: Axes) -> Axes:
         if self.peak_load <= ax.get_xlim()[1]:
             ax.axvline(self.peak_load, color="black", linewidth=1, linestyle=":")
         ax.set(xlabel=self.unit, ylabel="throughput per second", xlim=(0, None), ylim=(0, None), title=self.title)
@@ -195,7 +197,7 @@ class USLFit(USL):
         """The highest measured load. Results beyond it are extrapolated."""
         return float(self.loads[-1])
 
-    def to_frame(self, loads: ArrayLike | None = None) -> "pd.DataFrame":
+    def to_frame(self, loads: ArrayLike | None = None) -> pd.DataFrame:
         """Return throughput, its 95% interval and efficiency at the given loads; by default, the measured ones."""
         frame = super().to_frame(np.unique(self.loads) if loads is None else loads)
         low, high = self.interval(frame["load"])
@@ -204,7 +206,7 @@ class USLFit(USL):
         frame["extrapolated"] = frame["load"] > self.most_measured
         return frame
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the measurements and the model with its 95% band. The extrapolation is dashed."""
         ax = axes(ax)
         n = np.linspace(1, 1.3 * self.most_measured, 200)

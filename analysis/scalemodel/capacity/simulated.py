@@ -7,10 +7,12 @@ from functools import cached_property
 from typing import NamedTuple
 
 import numpy as np
+lazy import pandas as pd
+lazy import scipy
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
-from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency import Histogram
@@ -45,11 +47,11 @@ class Tally(NamedTuple):
     lost: Ints
     """The numbers of rejected and timed-out requests, ``int64[..., 2]``."""
 
-    def joined(self, starts: Sequence[int] | Ints) -> "Tally":
+    def joined(self, starts: Sequence[int] | Ints) -> Tally:
         """Add up the slices from each start to the next."""
         return Tally(*(np.add.reduceat(part, starts, axis=0) for part in self))
 
-    def of(self, groups: slice) -> "Tally":
+    def of(self, groups: slice) -> Tally:
         """Add up some groups, which leaves time as the only axis before the counts."""
         return Tally(*(part[:, groups].sum(axis=1) for part in self))
 
@@ -96,7 +98,7 @@ class Simulated(Shown):
     """The counts after the warm-up, in the batches that give the intervals."""
     slices: Tally = field(repr=False)
     """The counts of each time slice, including the warm-up."""
-    parts: Mapping[str, "Simulated"] = field(default_factory=dict, repr=False)
+    parts: Mapping[str, Simulated] = field(default_factory=dict, repr=False)
 
     @cached_property
     def response(self) -> Histogram:
@@ -173,7 +175,7 @@ class Simulated(Shown):
             > MIN_GROWTH_RATIO * _histogram(early_counts.sum(axis=0)).quantile(p)
         )
 
-    def over_time(self, percentiles: Sequence[float] = (0.5, 0.99)) -> "pd.DataFrame":
+    def over_time(self, percentiles: Sequence[float] = (0.5, 0.99)) -> pd.DataFrame:
         """Return one row for each of 128 time slices, including the warm-up and combining all runs."""
         counts = self.slices.responses
         lost = self.slices.lost
@@ -201,7 +203,7 @@ class Simulated(Shown):
             f"highest utilisation {utilisation_text}, {requests_text} requests"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row for all requests and one per part: response times in milliseconds, and failed shares."""
         rows = []
         for name, part in {"all": self, **self.parts}.items():
@@ -214,7 +216,7 @@ class Simulated(Shown):
             rows.append(row | {"turned_away": part.turned_away, "timed_out": part.timed_out})
         return pd.DataFrame(rows)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the tail of the response time, or its percentiles over time if the load varies."""
         if self.steady:
             for name, part in (self.parts or {self.name: self}).items():

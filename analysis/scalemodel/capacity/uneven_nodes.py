@@ -37,14 +37,14 @@ class KeyLoads(NamedTuple):
     writes: Floats
 
     @classmethod
-    def of(cls, law: PopularityLike, read_fraction: float) -> "KeyLoads":
+    def of(cls, law: PopularityLike, read_fraction: float) -> KeyLoads:
         """Return the loads of the keys of a distribution when every read goes to the nodes."""
         read_fraction = _check.share(read_fraction, "read_fraction")
         groups = as_popularity(law, "law").groups()
         p = groups.probabilities
         return cls(groups.counts.astype(float), read_fraction * p, (1 - read_fraction) * p)
 
-    def cached(self, keys: int) -> "KeyLoads":
+    def cached(self, keys: int) -> KeyLoads:
         """Return the loads when a cache in front serves the reads of the given number of hottest keys."""
         uncached_share = np.clip((np.cumsum(self.counts) - keys) / self.counts, 0, 1)  # of each group
         return self._replace(reads=self.reads * uncached_share)

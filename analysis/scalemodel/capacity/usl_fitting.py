@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from functools import cached_property
 
 import numpy as np
+lazy import scipy
 
 from .._base.arrays import Floats
-from .._base.lazy import scipy
 
 _DIRECTION_COUNT = 1024
 _MAX_DOUBLINGS = 40

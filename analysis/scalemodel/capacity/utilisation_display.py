@@ -1,18 +1,20 @@
 """The table and the chart of the utilisation of a cluster: the mean node, the busiest node and the hottest key."""
 
-from .._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ..display import axes
 from .cluster_latency import Band
 
 
-def utilisation_frame(mean: float, busiest: float, hottest: float, capacity: float) -> "pd.DataFrame":
+def utilisation_frame(mean: float, busiest: float, hottest: float, capacity: float) -> pd.DataFrame:
     """Return the three utilisations, each with the operations per second on a node of some capacity."""
     rows = {"mean node": mean, "busiest node": busiest, "hottest key alone": hottest}
     operations = [share * capacity for share in rows.values()]
     return pd.DataFrame({"load": rows.keys(), "operations": operations, "utilisation": rows.values()})
 
 
-def draw_utilisations(ax: "Axes | None", frame: "pd.DataFrame", busiest: Band, limit: float, label: str) -> "Axes":
+def draw_utilisations(ax: Axes | None, frame: pd.DataFrame, busiest: Band, limit: float, label: str) -> Axes:
     """Draw a `utilisation_frame` with the range of the busiest node and the limit."""
     ax = axes(ax, height=2.4)
     ax.barh(frame["load"], 100 * frame["utilisation"])

@@ -11,10 +11,10 @@ from functools import lru_cache
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import scipy
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import scipy
 from ..latency import Constant, Exponential, Latency, Mixture
 from ..latency.data import LatencyLike, latency_of
 from ..latency.table import build

@@ -9,6 +9,8 @@ import click
 
 from ..errors import InputError
 from .base import refuse
+lazy from .._io.files import MAX_TOML_BYTES, check_writable, too_large
+lazy from ..plan.quantity import quantity
 
 
 def option_value(text: str) -> tuple[str, Any]:
@@ -18,7 +20,7 @@ def option_value(text: str) -> tuple[str, Any]:
         raise InputError(f"the option {text!r} has no value: write NAME=VALUE, such as probes=21")
     try:
         return name, json.loads(value)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return name, value  # a word
 
 
@@ -33,8 +35,6 @@ class _Number(click.ParamType):
         try:
             return self._number_type(value)
         except ValueError:
-            from ..plan.quantity import quantity  # imported lazily, because most numbers are plain
-
             try:
                 number = quantity(value, "count" if self._number_type is int else "share", "it")
                 if self._number_type(number) == number:
@@ -52,8 +52,6 @@ class _PlanFile(click.Path):
     """A plan file. An oversized file is rejected before the planner is imported."""
 
     def convert(self, value: Any, parameter: Any, context: Any) -> Any:
-        from .._io.files import MAX_TOML_BYTES, too_large
-
         path = Path(str(super().convert(value, parameter, context)))
         if path.is_file() and path.stat().st_size > MAX_TOML_BYTES:
             refuse(too_large(path))
@@ -64,8 +62,6 @@ class _OutputFile(click.Path):
     """A file that a command writes when its work is done, and that is checked before the work begins."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        from .._io.files import check_writable
-
         path: Any = super().convert(value, param, ctx)
         check_writable(path)
         return path

@@ -58,7 +58,7 @@ def _reporting_errors() -> Iterator[None]:
     """Turn an exception into a message and an exit status."""
     try:
         yield
-    except (click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError):  # click handles these
+    except click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError:  # click handles these
         raise
     except (*BAD_INPUT, OSError, ModuleNotFoundError) as error:  # the last is an extra that is not installed
         refuse(reason_of(error))

@@ -11,6 +11,9 @@ from .arguments import WHOLE, plot_option
 from .base import command
 from .output import echo, save
 from .plan_values import load_plan, set_option
+lazy from ..measured.benchmark.run import bench as measure
+lazy from ..plan.file.descriptions.plan_type import cluster_plan
+lazy from ..plan.file.tables.amounts import quantity
 
 
 @command()
@@ -46,8 +49,6 @@ def bench(
     The load is moderate by default. The benchmark writes only to its own keys or table, and removes them on exit
     or Ctrl-C.
     """
-    from ..measured.benchmark.run import bench as measure
-
     if overrides and path is None:
         raise InputError("--set overrides keys of a plan: name the plan with --plan")
     result = measure(
@@ -67,8 +68,6 @@ def _seconds(text: str) -> float:
     try:
         return float(text)
     except ValueError:
-        from ..plan.file.tables.amounts import quantity
-
         return quantity(text, "seconds", "--seconds")
 
 
@@ -79,8 +78,6 @@ def _announce(text: str) -> None:
 
 def _workload(path: Path, overrides: dict[str, Any]) -> dict[str, Any]:
     """Return the read share of a plan, and its object size if it has one."""
-    from ..plan.file.descriptions.plan_type import cluster_plan
-
     plan = cluster_plan(load_plan(path, overrides), "bench", "pass the plan of one store to --plan")
     workload = plan.workload
     size = {} if workload.object_size is None else {"object_bytes": workload.mean_object_size}

@@ -2,7 +2,6 @@
 
 import json
 from dataclasses import asdict
-from typing import TYPE_CHECKING
 
 import click
 
@@ -10,9 +9,14 @@ from ..errors import InputError
 from .arguments import as_json_flag
 from .base import command
 from .output import echo
-
-if TYPE_CHECKING:
-    from ..plan.machines.catalogue import MachineType, Pricing
+lazy from ..display import text_of
+lazy from ..plan.cluster_model.design.machine_choice import objection_to
+lazy from ..plan.file.tables.amounts import KEY_AMOUNTS
+lazy from ..plan.file.tables.names import system_name
+lazy from ..plan.file.tables.values import KEY_PLACEHOLDER
+lazy from ..plan.machines.catalogue import MachineType, Pricing
+lazy from ..plan.machines.managed_machines import matching_machines, system_machines, with_engine
+lazy from ..units import GB, GiB
 
 LEGEND = (
     'RAM is usable memory. Disk is local storage, or "-" if there is none.\n'
@@ -39,7 +43,7 @@ def machines(
     patterns: tuple[str, ...],
     cloud: str | None,
     vcpu: int,
-    pricing: "Pricing",
+    pricing: Pricing,
     as_json: bool,
     system: str | None = None,
     **minimums: str | None,
@@ -48,12 +52,6 @@ def machines(
 
     These are the values that cluster.machine accepts, cheapest first. PATTERNS filter by name, such as "i4i.*".
     """
-    from ..plan.cluster_model.design.machine_choice import objection_to
-    from ..plan.file.tables.amounts import KEY_AMOUNTS
-    from ..plan.file.tables.names import system_name
-    from ..plan.file.tables.values import KEY_PLACEHOLDER
-    from ..plan.machines.managed_machines import matching_machines, system_machines, with_engine
-
     system = with_engine(system_name(system), system) if system else ""
     catalogue = system_machines(system)
     selected = [catalogue[name] for name in matching_machines(patterns or ("*",), system) if name in catalogue]
@@ -75,17 +73,14 @@ def machines(
         echo(_table(selected, pricing) if selected else "No machine in the catalogue matches.")
 
 
-def _table(machine_types: "list[MachineType]", pricing: "Pricing") -> str:
-    from ..display import text_of
-    from ..units import GB, GiB
-
+def _table(machine_types: list[MachineType], pricing: Pricing) -> str:
     def number(value: float | None, unit: float = 1.0, missing: str = "?") -> str:
         return missing if value is None else f"{value / unit:,.0f}"
 
     def memory(gib: float) -> str:
         return f"{gib:.1f}" if gib < 3.5 else number(gib)
 
-    def price(machine: "MachineType") -> str:
+    def price(machine: MachineType) -> str:
         mark = "*" if machine.name in unreserved_names else " "
         return ("~" if machine.name in unverified_names else "") + number(machine.price(pricing)) + mark
 

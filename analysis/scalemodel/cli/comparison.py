@@ -10,6 +10,7 @@ from .arguments import as_json_flag, plan_files
 from .base import command
 from .output import echo_answer, show
 from .plan_values import load_plan, set_option, values_to_vary
+lazy from ..plan.search.comparison.comparing import comparison_of
 
 
 @command()
@@ -37,8 +38,6 @@ def compare(
     Compares several plans, the [alternatives.NAME] tables of one plan, or the values of --vary. Recommends the
     cheapest option that meets its targets.
     """
-    from ..plan.search.comparison.comparing import comparison_of
-
     choices: dict[str, Any] = {}
     for key, values in map(values_to_vary, vary):
         choices.setdefault(key, []).extend(values)

@@ -10,6 +10,8 @@ from .arguments import as_json_flag, plan_file
 from .base import command
 from .output import echo_json, show, table_fields
 from .plan_values import load_plan, set_option
+lazy from ..plan.file.tables.amounts import argument
+lazy from ..plan.search.designs.machine_search import optimize_machines
 
 DEFAULT_OBJECTIVES = "cost,read_p99,unavailability"
 
@@ -43,12 +45,8 @@ def optimize(
     cache and more replicas. The options of evaluate compete too. If inputs are uncertain (given as p5, p50 and p95),
     --confidence sets the required probability of meeting all targets.
     """
-    from ..plan.file.tables.amounts import argument
-
     plan = load_plan(path, overrides)
     if machines:
-        from ..plan.search.designs.machine_search import optimize_machines
-
         if confidence is not None:
             raise InputError("--machines uses the medians of uncertain inputs: remove --confidence")
         show(optimize_machines(plan, objective), as_json=as_json)

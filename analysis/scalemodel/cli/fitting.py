@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
+lazy from dataclasses import replace
 
 import click
 
@@ -11,6 +12,17 @@ from ..errors import InputError
 from .arguments import option_value
 from .base import command
 from .output import echo
+lazy from ..measured import PrometheusServer
+lazy from ..measured.cpu_regression import fit_cores
+lazy from ..measured.cpu_samples import Sources, has_cpu_samples, query_cpu_samples, read_cpu_table
+lazy from ..measured.file_sets import read_files
+lazy from ..measured.files import File
+lazy from ..measured.traces import has_traces
+lazy from ..plan import fit_plan, fit_system
+lazy from ..plan.file.tables.amounts import argument
+lazy from ..plan.fitting.history import are_histories, history_plan
+lazy from ..plan.monitoring.cpu_queries import fit_store_cpu
+lazy from ..workload import Trace
 
 _OPTIONS: dict[str, dict[str, Any]] = {
     "cpu": {"metavar": "COLUMN|PROMQL", "help": "CPU usage of a node, to fit cluster.cpu."},
@@ -85,19 +97,10 @@ def fit(
     cassandra-stress, Gatling, hey, JMeter, k6, Locust, memtier_benchmark, pgbench, redis-benchmark, sysbench, vegeta,
     wrk and YCSB; histograms from HdrHistogram, OpenTelemetry and Prometheus; access logs; and CSV files.
     """
-    from ..measured.file_sets import read_files
-    from ..measured.files import File
-    from ..measured.traces import has_traces
-    from ..plan import fit_plan
-    from ..plan.fitting.history import are_histories, history_plan
-    from ..workload import Trace
-
     if (cpu_costs := fitted_cpu(paths, kind, readings)) is not None:
         echo(cpu_costs, nl=False)
         return
     if kind == "traces" or (kind == "auto" and any(path.is_file() and has_traces(File(path)) for path in paths)):
-        from ..plan import fit_system
-
         echo(fit_system(*paths).to_toml(), nl=False)
         return
     options = dict(map(option_value, more)) | {name: value for name, value in readings.items() if value is not None}
@@ -118,14 +121,6 @@ def fitted_cpu(paths: Sequence[Path], kind: str, options: dict[str, Any]) -> str
 
     The options of the regression are removed from `options`.
     """
-    from dataclasses import replace
-
-    from ..measured import PrometheusServer
-    from ..measured.cpu_regression import fit_cores
-    from ..measured.cpu_samples import Sources, has_cpu_samples, query_cpu_samples, read_cpu_table
-    from ..measured.files import File
-    from ..plan.file.tables.amounts import argument
-
     cpu_arguments = {name: value for name in _OPTIONS if (value := options.pop(name)) is not None}
     sources = Sources(**{name: value for name, value in cpu_arguments.items() if name in Sources._fields})
     warnings: list[str] = []
@@ -137,8 +132,6 @@ def fitted_cpu(paths: Sequence[Path], kind: str, options: dict[str, Any]) -> str
         step = argument(cpu_arguments.get("step", "5 min"), "--step")
         server = PrometheusServer(cpu_arguments["prometheus"])
         if sources == Sources():
-            from ..plan.monitoring.cpu_queries import fit_store_cpu
-
             where = cpu_arguments.get("where", "")
             return fit_store_cpu(server, cpu_arguments.get("system"), where, lookback_seconds, step).to_toml()
         if cpu_arguments.keys() & {"system", "where"}:

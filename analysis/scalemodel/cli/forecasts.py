@@ -12,6 +12,8 @@ from .arguments import as_json_flag, plan_file, plot_option
 from .base import command
 from .output import echo, echo_answer, save
 from .plan_values import load_plan, set_option
+lazy from ..plan.file.tables.timeline import MAX_AGE_DAYS
+lazy from ..plan.questions import options_of, question_of
 
 
 @command()
@@ -48,9 +50,6 @@ def print_forecast(
     plan: Any, options: Iterable[str], picture: Path | None, *, as_json: bool, everything: bool = False
 ) -> None:
     """Print the forecast of a plan with NAME=VALUE options. A plan without a date starts today."""
-    from ..plan.file.tables.timeline import MAX_AGE_DAYS
-    from ..plan.questions import options_of, question_of
-
     today = datetime.date.today()
     start = plan._timeline.start
     if start is None:

@@ -2,7 +2,7 @@
 
 import sys
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
@@ -11,9 +11,11 @@ from .arguments import SHARE, plan_file
 from .base import command
 from .output import echo
 from .plan_values import load_plan, set_option
-
-if TYPE_CHECKING:
-    from ..plan import Metrics
+lazy from ..plan import export as export_plan
+lazy from ..plan import observe as observe_cluster
+lazy from ..plan.evaluation.evaluate import caveats_of
+lazy from ..plan.file.tables.amounts import argument
+lazy from ..plan.monitoring.metrics import NO_EXPORTER, Metrics
 
 
 def _metric_options(command: Any) -> Any:
@@ -49,10 +51,8 @@ def _metric_options(command: Any) -> Any:
     return command
 
 
-def _metrics(options: dict[str, Any]) -> "Metrics":
+def _metrics(options: dict[str, Any]) -> Metrics:
     """Return the metrics that the options name. A named histogram replaces the exporter, even the default one."""
-    from ..plan.monitoring.metrics import NO_EXPORTER, Metrics
-
     names = {name: value for name, value in options.items() if value is not None}
     if names.keys() & {"requests", "reads", "failed"}:
         names.setdefault("exporter", NO_EXPORTER)
@@ -78,9 +78,6 @@ def observe(path: Path, prometheus: str, last: str, step: str, overrides: dict[s
     Reads the metrics of the store's exporter from Prometheus. Exits with status 1 if a target is missed, and with 2 if
     no value could be compared.
     """
-    from ..plan import observe as observe_cluster
-    from ..plan.file.tables.amounts import argument
-
     metrics = _metrics(names)
     time_arguments = {"last": argument(last, "--last"), "step": argument(step, "--step")}
     answer = observe_cluster(load_plan(path, overrides), prometheus, metrics=metrics, **time_arguments)
@@ -109,9 +106,6 @@ def export(path: Path, to: Any, share: float, overrides: dict[str, Any], **names
 
     For a whole system, only rules and locust are supported.
     """
-    from ..plan import export as export_plan
-    from ..plan.evaluation.evaluate import caveats_of
-
     metrics = _metrics(names)
     if share > 1:
         echo(f'The test generates {share:g} times the planned load. For {share:g}%, write "{share:g}%".', err=True)

@@ -10,11 +10,15 @@ from shutil import which
 from typing import Any
 
 import click
+lazy import matplotlib
+lazy from matplotlib.backend_bases import FigureCanvasBase
 
 from .._base.progress import paused
 from .._base.terminal import escaped_lines
 from ..errors import InputError
 from .colour import coloured
+lazy from .._io.files import write_whole
+lazy from ..plan.evaluation.evaluate import caveats_of
 
 
 def echo(text: str, *, nl: bool = True, err: bool = False) -> None:
@@ -31,8 +35,6 @@ def echo_answer(text: str) -> None:
 @contextmanager
 def without_windows() -> Iterator[None]:
     """Draw charts off the screen, and then restore the backend. On a desktop, each chart would create a window."""
-    import matplotlib
-
     backend = matplotlib.get_backend()
     matplotlib.use("Agg")
     try:
@@ -44,10 +46,6 @@ def without_windows() -> Iterator[None]:
 @without_windows()
 def save(answer: Any, path: Path) -> None:
     """Write the chart of an answer to a file, if it has one."""
-    from matplotlib.backend_bases import FigureCanvasBase
-
-    from .._io.files import write_whole
-
     file_type = path.suffix[1:].lower() or "png"  # without a format, matplotlib appends a suffix
     if file_type not in FigureCanvasBase.get_supported_filetypes() or (file_type == "pgf" and not which("xelatex")):
         raise InputError(f"a chart cannot be saved as {path.name}: use .png, .svg or .pdf")
@@ -71,8 +69,6 @@ def show(answer: Any, *, as_json: bool) -> None:
 
 def echo_json(fields: dict[str, Any], plan: Any) -> None:
     """Print some fields as JSON, with the files of their plan and the doubts about it."""
-    from ..plan.evaluation.evaluate import caveats_of
-
     echo(json.dumps(fields | caveats_of(plan).input_fields(), indent=2, allow_nan=False))
 
 

@@ -3,15 +3,15 @@
 import re
 import tomllib
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
 from ..errors import InputError
 from .output import echo
-
-if TYPE_CHECKING:
-    from ..plan import Plan
+lazy from .._base.terminal import wrap
+lazy from ..plan import Plan, read_plan
+lazy from ..plan.file.descriptions.overrides import scaling_notes
 
 MAX_OVERRIDE_LENGTH = 2000
 
@@ -28,7 +28,7 @@ def _toml_values(text: str) -> list[Any] | None:
     """Return the TOML values that a text has between its commas, or None if it is not TOML."""
     try:
         return list(tomllib.loads(f"values = [{text}]")["values"])
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
 
@@ -94,12 +94,8 @@ set_option = click.option(
 )
 
 
-def load_plan(path: Path, overrides: dict[str, Any] | None) -> "Plan":
+def load_plan(path: Path, overrides: dict[str, Any] | None) -> Plan:
     """Read a plan with the values of `--set`, and report the values that had to follow them."""
-    from .._base.terminal import wrap
-    from ..plan import read_plan
-    from ..plan.file.descriptions.overrides import scaling_notes
-
     plan = read_plan(path, overrides)
     for note in scaling_notes(plan, overrides or {}):
         echo(wrap(note), err=True)

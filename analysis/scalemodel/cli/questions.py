@@ -11,6 +11,8 @@ from .base import Command, command
 from .forecasts import print_forecast
 from .output import echo, echo_answer, save
 from .plan_values import load_plan, set_option
+lazy from ..plan.question_options import describe_options
+lazy from ..plan.questions import options_of, question_of
 
 
 class _AskCommand(Command):
@@ -25,9 +27,6 @@ class _AskCommand(Command):
         """Write the help of all questions, or of the one that was typed."""
         if not context.meta.get(__name__):
             return super().format_help(context, formatter)
-        from ..plan.question_options import describe_options
-        from ..plan.questions import question_of
-
         question = question_of(context.meta[__name__][0])
         formatter.write_usage(context.command_path, f"{question.name} [OPTIONS] PLAN.toml")
         formatter.write_paragraph()
@@ -98,8 +97,6 @@ def ask(
       quorum-latency      consistency
       durability          data-loss
     """  # noqa: D301  (\b keeps click from wrapping the list)
-    from ..plan.questions import options_of, question_of
-
     question_entry = question_of(question)  # reject a misspelt question before reading the plan
     plan = load_plan(path, overrides)
     if question_entry.name == "forecast":  # the only answer that depends on the clock

@@ -10,6 +10,11 @@ from .arguments import WHOLE, as_json_flag, plan_file
 from .base import command
 from .output import echo_answer, echo_json, table_fields
 from .plan_values import load_plan, set_option
+lazy from ..plan.evaluation.evaluate import caveats_of
+lazy from ..plan.file.descriptions.plan_type import system_plan
+lazy from ..plan.file.tables.amounts import argument
+lazy from ..services import after_outage, cross_check, situation_of
+lazy from ..services.simulated_run import AllCores
 
 
 @command("simulate")
@@ -53,12 +58,6 @@ def simulate_system(
     Needs a plan with [requests]. Compares each simulated figure with the analytical model that `evaluate` uses, and
     marks differences above 5%. With --outage, shows how long the system takes to recover.
     """
-    from ..plan.evaluation.evaluate import caveats_of
-    from ..plan.file.descriptions.plan_type import system_plan
-    from ..plan.file.tables.amounts import argument
-    from ..services import after_outage, cross_check, situation_of
-    from ..services.simulated_run import AllCores
-
     plan = system_plan(load_plan(path, overrides), "simulate", "run `scalemodel init --example shop` for an example")
     seconds = None if duration is None else argument(duration, "--duration")
     situation = situation_of(plan.system, load, down, cold)

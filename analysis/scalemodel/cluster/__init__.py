@@ -22,29 +22,25 @@ the nodes. `scalemodel.stores` fills the tables from the rules of a store, and `
 the busiest primary is at 25%
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.lazy import import_on_use
-
-if TYPE_CHECKING:
-    from .failures import worst as worst
-    from .load import Band as Band
-    from .load import Keys as Keys
-    from .load import Profile as Profile
-    from .load import fullest as fullest
-    from .load import profile as profile
-    from .loaded import Loaded as Loaded
-    from .loaded import together as together
-    from .placing import groups as groups
-    from .placing import ranges as ranges
-    from .responses import ClusterLatency as ClusterLatency
-    from .responses import latency as latency
-    from .tables import Cluster as Cluster
-    from .tables import HotKey as HotKey
-    from .tables import Limit as Limit
-    from .tables import Need as Need
-    from .tables import Nodes as Nodes
-    from .tables import Route as Route
-    from .tables import Shards as Shards
+lazy from .failures import worst as worst
+lazy from .load import Band as Band
+lazy from .load import Keys as Keys
+lazy from .load import Profile as Profile
+lazy from .load import fullest as fullest
+lazy from .load import profile as profile
+lazy from .loaded import Loaded as Loaded
+lazy from .loaded import together as together
+lazy from .placing import groups as groups
+lazy from .placing import ranges as ranges
+lazy from .responses import ClusterLatency as ClusterLatency
+lazy from .responses import latency as latency
+lazy from .tables import Cluster as Cluster
+lazy from .tables import HotKey as HotKey
+lazy from .tables import Limit as Limit
+lazy from .tables import Need as Need
+lazy from .tables import Nodes as Nodes
+lazy from .tables import Route as Route
+lazy from .tables import Shards as Shards
 
 import_on_use(__name__)

@@ -92,7 +92,7 @@ class ExtraFailure(NamedTuple):
         """The share of the keys that each node's loss leaves without a quorum, for reads or writes that occur."""
         return np.asarray(self.handover.unserved[self.requests.total_shares > 0].max(axis=0, initial=0.0))
 
-    def in_placements(self, rows: Ints) -> "ExtraFailure":
+    def in_placements(self, rows: Ints) -> ExtraFailure:
         """Return the same loss in only some of the placements."""
         return self._replace(hot_shards=self.hot_shards[rows])
 

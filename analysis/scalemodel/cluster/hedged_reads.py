@@ -7,9 +7,9 @@ import math
 from typing import NamedTuple
 
 import numpy as np
+lazy import scipy
 
 from .._base.arrays import Floats
-from .._base.lazy import scipy
 
 CORRELATION = 0.3
 """The correlation between the latencies of replicas. An assumption, as in `SpeculativeReads`."""

@@ -99,7 +99,7 @@ class Profile(ArrayHolder):
     """One more node that is lost, in each placement."""
     squares: Floats | None = field(default=None, repr=False)
     """Sums over the other keys of their squared reads, twice reads times writes, and squared writes."""
-    parts: "tuple[tuple[float, Profile], ...]" = field(default=(), repr=False)
+    parts: tuple[tuple[float, Profile], ...] = field(default=(), repr=False)
     """Where several tables share the nodes: each table's share of the requests, and its own profile."""
     _is_eligible: Bools | None = field(default=None, repr=False)
     """The nodes of which `lost` is the worst, in each placement. None if no node is lost, or the caller named it."""

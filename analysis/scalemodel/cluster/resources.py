@@ -52,7 +52,7 @@ class ResourceDemand(NamedTuple):
     cold_write: float = 0.0
     acknowledgement: float = 0.0
 
-    def scaled(self, factor: float) -> "ResourceDemand":
+    def scaled(self, factor: float) -> ResourceDemand:
         """Return the demand in another unit."""
         return ResourceDemand(*(factor * amount for amount in self))
 

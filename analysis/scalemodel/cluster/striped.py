@@ -165,7 +165,7 @@ def _typical_layout(layouts: Ints, rack_sizes: Ints) -> Ints:
 
     leaders_without_rack = (np.where(rack_of[leaders] == rack, successors, leaders) for rack in range(len(rack_sizes)))
     most_without_rack = np.max(list(map(most_on_a_broker, leaders_without_rack)), axis=0)
-    most_without_broker = list(map(_most_led_without_a_broker, leaders, successors))
+    most_without_broker = list(map(_most_led_without_a_broker, leaders, successors, strict=False))
     figures = np.array([most_without_broker, most_without_rack, most_on_a_broker(layouts), most_on_a_broker(leaders)])
     medians = np.sort(figures, axis=1)[:, [len(layouts) // 2]]
     return layouts[np.lexsort(np.abs(figures - medians))[0]].copy()

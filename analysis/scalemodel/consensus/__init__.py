@@ -14,49 +14,45 @@ detectors (`PhiAccrual`, `Swim`, ...) give the detection time, `election_downtim
 0.229
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.type_checks import check_kinds
-
-if TYPE_CHECKING:
-    from ..latency.outage_budget import outages_within_budget as outages_within_budget
-    from ..latency.outage_budget import overrun_probability as overrun_probability
-    from .deployment import Deployment as Deployment
-    from .detectors import FailureDetector as FailureDetector
-    from .detectors import FixedTimeout as FixedTimeout
-    from .detectors import PhiAccrual as PhiAccrual
-    from .detectors import Swim as Swim
-    from .detectors import compare_detectors as compare_detectors
-    from .election_timers import ElectionTuning as ElectionTuning
-    from .election_timers import tune_election as tune_election
-    from .elections import Election as Election
-    from .elections import LeaseElection as LeaseElection
-    from .elections import RaftElection as RaftElection
-    from .failover import FailoverBudget as FailoverBudget
-    from .failover import failover_budget as failover_budget
-    from .failover_steps import FailoverTimeline as FailoverTimeline
-    from .failover_steps import failover_timeline as failover_timeline
-    from .leader_based import Batch as Batch
-    from .leader_based import FlexiblePaxos as FlexiblePaxos
-    from .leader_based import MultiPaxos as MultiPaxos
-    from .leader_based import Raft as Raft
-    from .leader_search import Placements as Placements
-    from .leader_search import place_replicas as place_replicas
-    from .leaderless import EPaxos as EPaxos
-    from .leaderless import FastPaxos as FastPaxos
-    from .primary_backup import Aurora as Aurora
-    from .primary_backup import Chain as Chain
-    from .primary_backup import PrimaryBackup as PrimaryBackup
-    from .protocols import Protocol as Protocol
-    from .protocols import compare_protocols as compare_protocols
-    from .time_without_leader import ElectionDowntime as ElectionDowntime
-    from .time_without_leader import election_downtime as election_downtime
-    from .time_without_leader import expected_downtime as expected_downtime
-    from .time_without_leader import split_vote_probability as split_vote_probability
-    from .transactions import Spanner as Spanner
-    from .transactions import TrueTime as TrueTime
-    from .transactions import TwoPhaseCommit as TwoPhaseCommit
-    from .transactions import TwoPhaseFit as TwoPhaseFit
-    from .transactions import fit_two_phase_commit as fit_two_phase_commit
+lazy from ..latency.outage_budget import outages_within_budget as outages_within_budget
+lazy from ..latency.outage_budget import overrun_probability as overrun_probability
+lazy from .deployment import Deployment as Deployment
+lazy from .detectors import FailureDetector as FailureDetector
+lazy from .detectors import FixedTimeout as FixedTimeout
+lazy from .detectors import PhiAccrual as PhiAccrual
+lazy from .detectors import Swim as Swim
+lazy from .detectors import compare_detectors as compare_detectors
+lazy from .election_timers import ElectionTuning as ElectionTuning
+lazy from .election_timers import tune_election as tune_election
+lazy from .elections import Election as Election
+lazy from .elections import LeaseElection as LeaseElection
+lazy from .elections import RaftElection as RaftElection
+lazy from .failover import FailoverBudget as FailoverBudget
+lazy from .failover import failover_budget as failover_budget
+lazy from .failover_steps import FailoverTimeline as FailoverTimeline
+lazy from .failover_steps import failover_timeline as failover_timeline
+lazy from .leader_based import Batch as Batch
+lazy from .leader_based import FlexiblePaxos as FlexiblePaxos
+lazy from .leader_based import MultiPaxos as MultiPaxos
+lazy from .leader_based import Raft as Raft
+lazy from .leader_search import Placements as Placements
+lazy from .leader_search import place_replicas as place_replicas
+lazy from .leaderless import EPaxos as EPaxos
+lazy from .leaderless import FastPaxos as FastPaxos
+lazy from .primary_backup import Aurora as Aurora
+lazy from .primary_backup import Chain as Chain
+lazy from .primary_backup import PrimaryBackup as PrimaryBackup
+lazy from .protocols import Protocol as Protocol
+lazy from .protocols import compare_protocols as compare_protocols
+lazy from .time_without_leader import ElectionDowntime as ElectionDowntime
+lazy from .time_without_leader import election_downtime as election_downtime
+lazy from .time_without_leader import expected_downtime as expected_downtime
+lazy from .time_without_leader import split_vote_probability as split_vote_probability
+lazy from .transactions import Spanner as Spanner
+lazy from .transactions import TrueTime as TrueTime
+lazy from .transactions import TwoPhaseCommit as TwoPhaseCommit
+lazy from .transactions import TwoPhaseFit as TwoPhaseFit
+lazy from .transactions import fit_two_phase_commit as fit_two_phase_commit
 
 check_kinds(__name__)

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base import check as _check
 from .._base.arrays import ArrayData, Floats
-from .._base.lazy import pd
 from ..display import Shown
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency, kth_of
@@ -130,7 +130,7 @@ class Deployment(Shown):
         """The replicas that are up."""
         return tuple(name for name in self.replicas if name not in self.down)
 
-    def without(self, *down: str) -> "Deployment":
+    def without(self, *down: str) -> Deployment:
         """Return the deployment with more replicas down. A location stands for all of its replicas."""
         clients = dict(zip(self.clients, self.weights, strict=True))
         all_down = (*self.down, *down)
@@ -149,15 +149,15 @@ class Deployment(Shown):
 
     # ---- routes
 
-    def reach(self, client: str, replica: str) -> "Route":
+    def reach(self, client: str, replica: str) -> Route:
         """Return the route from a client's location to a replica."""
         return self.between_places(client, self.place(replica))
 
-    def between_places(self, a: str, b: str) -> "Route":
+    def between_places(self, a: str, b: str) -> Route:
         """Return the route between two locations, or within one."""
         return Route(distance(self.network, self._check_place(a), self._check_place(b)), self)
 
-    def between(self, a: str, b: str) -> "Route":
+    def between(self, a: str, b: str) -> Route:
         """Return the route between two replicas. A replica sends no message to itself."""
         return Route(0.0 if a == b else distance(self.network, self.place(a), self.place(b)), self, a == b)
 
@@ -195,7 +195,7 @@ class Deployment(Shown):
         down_text = f", {len(self.down)} down" if self.down else ""
         return f"Deployment: {self.n} replicas{down_text}, clients in {len(self.clients)} locations"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per client location and replica: the share of the requests and the round trip."""
         return pd.DataFrame(
             {

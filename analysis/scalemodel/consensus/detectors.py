@@ -8,11 +8,13 @@ from functools import cached_property
 from typing import Any, Literal
 
 import numpy as np
+lazy import pandas as pd
+lazy import scipy
+lazy from matplotlib.axes import Axes
 
 from .. import display, units
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import Axes, pd, scipy
 from .._base.same_time import SAME_TIME
 from ..display import Shown, format_time
 from ..errors import InputError
@@ -45,12 +47,12 @@ class FailureDetector(Shown):
         """How often a healthy member is declared failed, per year."""
         return self.mistake_rate * units.years
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row with the detection time in milliseconds and the false positives."""
         times = self.detection.summary((0.5, 0.99))
         return pd.DataFrame([{"detector": self.title} | times | {"mistakes_per_year": self.mistakes_per_year}])
 
-    def plot(self, ax: "Axes | None" = None, label: str | None = None) -> "Axes":
+    def plot(self, ax: Axes | None = None, label: str | None = None) -> Axes:
         """Draw the share of failures that are detected, over time."""
         axes = display.axes(ax)
         detection = self.detection
@@ -398,7 +400,7 @@ class Swim(FailureDetector):
         return self.suspicion_rate * p_silent_period ** (self.suspicion_time / self.period)
 
 
-def compare_detectors(detectors: Sequence[FailureDetector]) -> "pd.DataFrame":
+def compare_detectors(detectors: Sequence[FailureDetector]) -> pd.DataFrame:
     """Return one row per detector: the detection time and the false positives per year.
 
     Examples

@@ -5,10 +5,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .. import display, units
 from .._base import check as _check
-from .._base.lazy import Axes, pd
+from .._base.arrays import LazyFrame
 from ..display import Shown, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike, latency_of
@@ -33,7 +35,7 @@ class ElectionTuning(Shown):
     """
 
     election: RaftElection
-    rows: "pd.DataFrame"
+    rows: LazyFrame
 
     @property
     def best(self) -> RaftElection:
@@ -66,11 +68,11 @@ class ElectionTuning(Shown):
         best = self.best
         return f"heartbeats every {format_time(best.heartbeat)}, timeouts from {format_time(best.low[0])}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row per heartbeat and timeout."""
         return self.rows.copy()
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the yearly downtime against the timeout, with one line per heartbeat interval."""
         axes = display.axes(ax)
         for heartbeat, rows in self.rows.groupby("heartbeat_ms"):

@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base import check as _check
 from .._base.arrays import Bools, Floats
 from .._base.labels import in_order_of_names
-from .._base.lazy import pd
 from .._base.same_time import SAME_TIME
 from ..display import Shown, format_time
 from ..errors import InputError, InputTypeError
@@ -63,7 +63,7 @@ class Election(Shown):
     def _kernel_rules(self) -> dict[str, Any]:
         """The protocol's parameters for the election kernel, in the order of its arguments."""
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row of settings."""
         low, high = self.spans
         row = {
@@ -273,7 +273,7 @@ class RaftElection(Election):
         election: float = 1.0,
         pre_vote: bool = True,
         **settings: Any,
-    ) -> "RaftElection":
+    ) -> RaftElection:
         """Return a group with etcd's timers: a tick is a heartbeat, and a timeout k .. 2k - 1 ticks.
 
         Parameters
@@ -466,7 +466,7 @@ def _timeout_ranges(timeout: Any, n: int) -> tuple[tuple[float, float], ...]:
     """Return the shortest and the longest timeout of each member."""
     try:
         pairs = np.array(_nested_in_seconds(timeout), dtype=np.float64)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         pairs = np.empty(0)
     if pairs.shape not in ((2,), (n, 2)) or not np.isfinite(pairs).all():
         raise InputError(

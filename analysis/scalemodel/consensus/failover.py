@@ -5,10 +5,11 @@ from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .. import display, units
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import Shown, format_nines
 from ..errors import InputError
 from ..latency import Latency
@@ -69,7 +70,7 @@ class FailoverBudget(Shown):
         used_text = display.format_share(self.used)
         return f"Failover budget at {nines_text}: {self.losses_per_year:g} leader failures per year use {used_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row: the downtime per failure, the budget, and the number of failures that fit."""
         row = {
             "downtime_mean_ms": 1e3 * self.downtime.mean(),
@@ -85,7 +86,7 @@ class FailoverBudget(Shown):
         }
         return pd.DataFrame([row])
 
-    def plot(self, ax: "Axes | None" = None, label: str | None = None) -> "Axes":
+    def plot(self, ax: Axes | None = None, label: str | None = None) -> Axes:
         """Plot the probability of missing the SLO against the number of leader failures per year."""
         axes = display.axes(ax)
         losses = self.losses_that_fit * np.linspace(0.02, 2, 60)

@@ -3,9 +3,11 @@
 from dataclasses import dataclass, replace
 from typing import Any
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .. import display
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, format_time
 from ..latency import Constant
 from ..topology import Topology
@@ -46,14 +48,14 @@ class FailoverTimeline(Shown):
         median, p99 = (format_time(self.at(share)[-1]) for share in (MEDIAN, P99))
         return f"A leader failure stops writes for {median} (p99 {p99})"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per step, with the median and the p99 of its completion time."""
         columns: dict[str, Any] = {"until": ["a member notices", "a leader is elected", "writes go on"]}
         for name, share in (("half_ms", MEDIAN), ("99_percent_ms", P99)):
             columns[name] = [1e3 * seconds for seconds in self.at(share)]
         return pd.DataFrame(columns)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the steps as a timeline, for the median and the p99 failover."""
         axes = display.axes(ax, height=2.8)
         for row, share in (("median", MEDIAN), ("p99", P99)):

@@ -4,8 +4,10 @@ from abc import abstractmethod
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency, Mixture, Uniform
 from .deployment import ZERO_LATENCY, wait_for
@@ -85,7 +87,7 @@ class Led(Protocol):
         """Return the same protocol with another leader."""
         return replace(self, leader=leader)
 
-    def leaders(self) -> "pd.DataFrame":
+    def leaders(self) -> pd.DataFrame:
         """Return one row per possible leader with the commit latency over all clients, lowest mean first."""
         rows = [
             {"leader": name, "round_ms": 1e3 * variant.round_latency().mean()}
@@ -95,7 +97,7 @@ class Led(Protocol):
         ]
         return pd.DataFrame(rows).sort_values("mean_ms", kind="stable", ignore_index=True)
 
-    def plot_map(self, ax: "Axes | None" = None) -> "Axes":
+    def plot_map(self, ax: Axes | None = None) -> Axes:
         """Plot the replicas and clients around the leader, with each client's mean write latency."""
         write_latencies = {client: self.commit_latency(client).mean() for client in self.deployment.clients}
         return leader_map(self.deployment, self.head, write_latencies, ax)

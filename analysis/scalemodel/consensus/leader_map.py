@@ -5,9 +5,10 @@ from collections.abc import Mapping
 from typing import Any
 
 import numpy as np
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.patches import Circle
 
 from .._base.arrays import Floats, Ints
-from .._base.lazy import Axes
 from ..display import PALETTE, axes, format_time
 from .deployment import Deployment
 
@@ -23,11 +24,9 @@ MARKER_STYLES = {
 
 
 def leader_map(
-    deployment: Deployment, leader: str, write_latencies: Mapping[str, float], ax: "Axes | None" = None
-) -> "Axes":
+    deployment: Deployment, leader: str, write_latencies: Mapping[str, float], ax: Axes | None = None
+) -> Axes:
     """Plot the replicas and clients around the leader, with each client's write latency in seconds."""
-    from matplotlib.patches import Circle
-
     ax = axes(ax, height=5.8)
     leader_place = deployment.place(leader)
     other_places = [place for place in dict.fromkeys((*deployment.places, *write_latencies)) if place != leader_place]

@@ -6,8 +6,10 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import ClassVar
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, plot_text
 from ..errors import InputError, InputTypeError
 from ..latency import Latency, Mixture
@@ -121,7 +123,7 @@ class Protocol(Shown):
     def _layout_text(self) -> str:
         return f"{self.n} replicas"
 
-    def to_frame(self, percentiles: Sequence[float] = PERCENTILES) -> "pd.DataFrame":
+    def to_frame(self, percentiles: Sequence[float] = PERCENTILES) -> pd.DataFrame:
         """Return one row per client location and operation, with times in milliseconds."""
         rows = []
         for client, share in zip(self.deployment.clients, self.deployment.weights, strict=True):
@@ -132,10 +134,10 @@ class Protocol(Shown):
 
     def plot(
         self,
-        ax: "Axes | None" = None,
+        ax: Axes | None = None,
         operations: Sequence[str] | None = None,
         percentiles: tuple[float, float] = (0.5, 0.99),
-    ) -> "Axes":
+    ) -> Axes:
         """Draw commits and reads of each client location: a dot at the first percentile, a line up to the second."""
         ax = axes(ax)
         plotted_operations = ("commit", *self.reads) if operations is None else tuple(operations)
@@ -154,7 +156,7 @@ class Protocol(Shown):
         return ax
 
 
-def compare_protocols(protocols: Iterable[Protocol], percentiles: Sequence[float] = PERCENTILES) -> "pd.DataFrame":
+def compare_protocols(protocols: Iterable[Protocol], percentiles: Sequence[float] = PERCENTILES) -> pd.DataFrame:
     """Return one row per protocol and operation over all clients: latency in milliseconds, resilience, messages.
 
     Examples

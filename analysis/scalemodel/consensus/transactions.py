@@ -6,11 +6,12 @@ from typing import ClassVar
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
 from .._base.labels import in_one_order
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency, Mixture, Uniform
@@ -276,7 +277,7 @@ class TwoPhaseFit(Shown):
             f"Two-phase commit: a prepare round of {prepare_ms:.1f} ms and {per_participant_ms:.2f} ms per participant"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per measured mean: the model's value, and the residual, also in standard deviations."""
         return pd.DataFrame(
             {
@@ -288,7 +289,7 @@ class TwoPhaseFit(Shown):
             }
         )
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the measured means with their deviations and the model."""
         ax = axes(ax)
         n = np.unique(np.geomspace(1, self.participants.max(), 200).round())

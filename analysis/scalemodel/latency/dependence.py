@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from functools import cached_property
 
 import numpy as np
+lazy import scipy
 
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.labels import in_order_of
-from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels.panels import GAUSS, GAUSS_WEIGHTS
 from .base import Delegating, Latency, Values, Variable, same_as, stacked, with_coarse_part

@@ -1,26 +1,21 @@
 """The tail plot of a latency: logarithmic axes with labelled percentiles."""
 
-from typing import TYPE_CHECKING
-
 import numpy as np
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.ticker import FixedFormatter, FixedLocator, FuncFormatter, LogLocator, NullFormatter, NullLocator
 
 from .._base.arrays import Floats
-from .._base.lazy import Axes
 from ..display import axes, format_time
+lazy from .base import Latency
 
 LABELLED_TAILS = (0.5, 0.1, 0.01, 1e-3, 1e-4, 1e-5, 1e-6)
 """The tail probabilities that are labelled: p50 to p99.9999."""
 
-if TYPE_CHECKING:
-    from .base import Latency
-
 
 def tail_plot(
-    distribution: "Latency", ax: "Axes | None", label: str | None, deepest: float, mark_percentiles: bool = True
-) -> "Axes":
+    distribution: Latency, ax: Axes | None, label: str | None, deepest: float, mark_percentiles: bool = True
+) -> Axes:
     """Draw P(T > t) against t; see `Latency.plot`."""
-    from matplotlib.ticker import FixedFormatter, FixedLocator, FuncFormatter, LogLocator, NullFormatter, NullLocator
-
     ax = axes(ax)
     labelled_shares = [q for q in LABELLED_TAILS if q >= deepest]
     ax.set(xscale="log", yscale="log", ylim=(deepest, 1.0), xlabel="latency", ylabel="percentile")
@@ -47,7 +42,7 @@ def tail_plot(
     return ax
 
 
-def curve_times(distribution: "Latency", deepest: float) -> Floats:
+def curve_times(distribution: Latency, deepest: float) -> Floats:
     """Return increasing times from the 1st percentile to the tail probability `deepest`, including jumps."""
     quantile_grids = (
         distribution._quantile(*(p := np.linspace(0.01, 0.99, 99), 1 - p)),

@@ -6,10 +6,12 @@ from dataclasses import dataclass
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import pandas as pd
+lazy import scipy
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import Axes, pd, scipy
 from .._base.progress import steps
 from ..errors import InputError
 from .base import DEFAULT_PERCENTILES, Delegating, Latency, Many, same_as
@@ -152,7 +154,7 @@ _FAMILIES_WITH_ZERO = ("exponential", "hyperexponential")
 """The families that allow a latency of 0."""
 
 
-def fit(samples: ArrayLike, family: str | Sequence[str] | None = None) -> "Fit":
+def fit(samples: ArrayLike, family: str | Sequence[str] | None = None) -> Fit:
     """Fit a distribution to measured latencies, and report the goodness of fit.
 
     Parameters
@@ -274,7 +276,7 @@ class Fit(Delegating):
         return f"{self.law.description}, fitted to {self.measured.n} samples"
 
     @property
-    def candidates(self) -> "pd.DataFrame":
+    def candidates(self) -> pd.DataFrame:
         """A DataFrame with one row per fitted family, best first.
 
         The column ``family`` has the name. ``bic_above_best`` is the Bayesian information criterion minus that of the
@@ -292,7 +294,7 @@ class Fit(Delegating):
             for c in self.ranking
         )
 
-    def to_frame(self, percentiles: Sequence[float] = DEFAULT_PERCENTILES) -> "pd.DataFrame":
+    def to_frame(self, percentiles: Sequence[float] = DEFAULT_PERCENTILES) -> pd.DataFrame:
         """Return one row per percentile: the sample value, its 95% interval, the fit, and whether the fit is inside.
 
         Parameters
@@ -353,7 +355,7 @@ class Fit(Delegating):
         low = np.where(low_rank < 0, 0.0, sorted_times[np.clip(low_rank, 0, n - 1)])
         return low, np.where(high_rank >= n, math.inf, sorted_times[np.clip(high_rank, 0, n - 1)])
 
-    def plot(self, ax: "Axes | None" = None, label: str | None = None, deepest: float | None = None) -> "Axes":
+    def plot(self, ax: Axes | None = None, label: str | None = None, deepest: float | None = None) -> Axes:
         """Plot the fitted tail and the sample's tail, with the sample's 95% band.
 
         Parameters

@@ -9,9 +9,9 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import scipy
 
 from .._base.check import duration, number, share
-from .._base.lazy import scipy
 from ..errors import InputError
 from .base import Latency
 from .data import LatencyLike, latency_of

@@ -28,7 +28,7 @@ class SampleBlocks:
         self._starts = self._times[:, 0].copy()
         self._ends = self._times[:, -1].copy()
         self._nodes = self._starts[:, None] + np.outer(self._ends - self._starts, (1 + GAUSS) / 2)
-        moments = np.array(list(map(_legendre_moments, self._times, self._masses)))
+        moments = np.array(list(map(_legendre_moments, self._times, self._masses, strict=False)))
         self._weights = moments @ np.linalg.inv(legvander(GAUSS, NODES - 1))
 
     def nodes(self, time: float, edges: Floats) -> tuple[Floats, Floats]:

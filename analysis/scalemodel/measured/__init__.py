@@ -16,29 +16,25 @@
 (4, 1, (0.011, 0.012))
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.type_checks import check_kinds
-
-if TYPE_CHECKING:
-    from .agreement import Agreement as Agreement
-    from .agreement import Figures as Figures
-    from .benchmark.result import Benchmark as Benchmark
-    from .benchmark.run import bench as bench
-    from .cpu_cost import CpuCost as CpuCost
-    from .cpu_regression import CpuFit as CpuFit
-    from .cpu_regression import fit_cpu as fit_cpu
-    from .formats import read as read
-    from .load import Estimate as Estimate
-    from .load import MeasuredLoad as MeasuredLoad
-    from .measurement import Measurement as Measurement
-    from .omission import CoordinatedOmission as CoordinatedOmission
-    from .omission import coordinated_omission as coordinated_omission
-    from .prometheus_server import PrometheusServer as PrometheusServer
-    from .promql import histogram_quantile as histogram_quantile
-    from .promql import increase as increase
-    from .promql import native_quantile as native_quantile
-    from .promql import rate as rate
-    from .runs import together as together
+lazy from .agreement import Agreement as Agreement
+lazy from .agreement import Figures as Figures
+lazy from .benchmark.result import Benchmark as Benchmark
+lazy from .benchmark.run import bench as bench
+lazy from .cpu_cost import CpuCost as CpuCost
+lazy from .cpu_regression import CpuFit as CpuFit
+lazy from .cpu_regression import fit_cpu as fit_cpu
+lazy from .formats import read as read
+lazy from .load import Estimate as Estimate
+lazy from .load import MeasuredLoad as MeasuredLoad
+lazy from .measurement import Measurement as Measurement
+lazy from .omission import CoordinatedOmission as CoordinatedOmission
+lazy from .omission import coordinated_omission as coordinated_omission
+lazy from .prometheus_server import PrometheusServer as PrometheusServer
+lazy from .promql import histogram_quantile as histogram_quantile
+lazy from .promql import increase as increase
+lazy from .promql import native_quantile as native_quantile
+lazy from .promql import rate as rate
+lazy from .runs import together as together
 
 check_kinds(__name__)

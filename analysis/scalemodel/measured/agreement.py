@@ -5,10 +5,11 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_share, html_table
 from ..errors import InputError
 
@@ -86,7 +87,7 @@ class Agreement(Shown):
         deviations_text = f"half are within {format_share(median)}, 90% within {format_share(p90)}"
         return f"{len(self.distances)} figures from {source_count} {noun}: {deviations_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per kind of figure: the deviations, and the details of the largest one."""
         rows = []
         for row in self.rows:
@@ -110,7 +111,7 @@ class Agreement(Shown):
     def _repr_html_(self) -> str:  # shows all rows instead of the first 12
         return html_table(self.to_frame(), self.title, len(tuple(self.rows)))
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the deviation of each figure, with one line per kind."""
         rows = tuple(self.rows)
         ax = axes(ax, height=1.3 + 0.27 * len(rows))

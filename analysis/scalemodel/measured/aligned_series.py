@@ -5,9 +5,9 @@ from typing import Literal
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pandas as pd
 
 from .._base.arrays import Floats
-from .._base.lazy import pd
 from .._tables.column_units import words_of
 from ..errors import InputError
 
@@ -33,7 +33,7 @@ def names_percent(name: object) -> bool:
     return any(word in words_of(str(name)) for word in ("%", "percent", "pct", "cpuutilization"))
 
 
-def aligned(columns: Mapping[str, "pd.Series"]) -> "pd.DataFrame":
+def aligned(columns: Mapping[str, pd.Series]) -> pd.DataFrame:
     """Return Series of numbers side by side, as means over the longest of their steps. A gap is NaN.
 
     Raises
@@ -63,11 +63,11 @@ def aligned(columns: Mapping[str, "pd.Series"]) -> "pd.DataFrame":
     return frame.tz_localize("UTC") if True in names_by_zone else frame
 
 
-def _step(column: "pd.Series") -> "pd.Timedelta":
+def _step(column: pd.Series) -> pd.Timedelta:
     return pd.Timedelta(np.median(np.diff(column.index)) if len(column) > 1 else 1)
 
 
-def _at_times_of(coarsest: "pd.Series", column: "pd.Series") -> "pd.Series":
+def _at_times_of(coarsest: pd.Series, column: pd.Series) -> pd.Series:
     """Return the means of a column over the steps of another.
 
     Tools label a step with its middle, its start or its end. The reading that fits the values best is used.

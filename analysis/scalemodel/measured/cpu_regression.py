@@ -5,11 +5,13 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
+lazy import pandas as pd
+lazy import scipy
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.labels import in_one_order
-from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_time
 from ..errors import InputError
 from .aligned_series import aligned, busiest, names_percent
@@ -89,7 +91,7 @@ class CpuFit(Shown):
         costs = (f"{format_time(cost.value, digits=3)} per {name}" for name, cost in self._costs.items())
         return f"CPU time of {' and '.join(costs)}, including a base load of {self.base_load:.2f} cores"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return each cost with its 90% interval."""
         rows = [(name, *cost.times(1e6)) for name, cost in self._costs.items()]
         return pd.DataFrame(rows, columns=["CPU time per", "p5 (µs)", "estimate (µs)", "p95 (µs)"])
@@ -113,7 +115,7 @@ class CpuFit(Shown):
         ]
         return f"{toml_comment(*notes)}\n\n{self.cpu.to_toml()}\n"
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the measured CPU usage of each sample against the fitted usage."""
         ax = axes(ax)
         ax.plot(self.fitted, self.measured, "o", alpha=0.5, label="samples")

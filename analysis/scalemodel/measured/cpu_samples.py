@@ -7,10 +7,10 @@ from functools import reduce
 from typing import Any, NamedTuple
 
 import numpy as np
+lazy import pyarrow.compute as pc
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import pc
 from .._io.encoding import check_decoded
 from .._tables import Table
 from .._tables.column_units import ColumnUnit, parse_cells, rate_in_cell, unit_in_name, unit_text

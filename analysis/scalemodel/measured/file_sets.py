@@ -48,7 +48,7 @@ def _why_redundant(path: Path, paths: Sequence[Path]) -> str:
         return f"{history_name} counts the same requests"
     try:
         return "these errors are already counted in the statistics" if is_error_list(File(path)) else ""
-    except (OSError, InputError):  # `read` reports it
+    except OSError, InputError:  # `read` reports it
         return ""
 
 
@@ -66,5 +66,5 @@ def _redundant_ycsb_logs(paths: Sequence[Path]) -> dict[Path, str]:
 def _is_otel(path: Path) -> bool:
     try:
         return detect(File(path)) == "otel"
-    except (OSError, InputError):  # `read` reports it
+    except OSError, InputError:  # `read` reports it
         return False

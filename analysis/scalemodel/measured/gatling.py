@@ -4,8 +4,9 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
-from .._base.lazy import pa, pc
 from ..errors import InputError, malformed_as
 from ..units import ms
 from .files import File

@@ -17,9 +17,9 @@ from typing import Any, NamedTuple
 from xml.etree.ElementTree import ParseError, iterparse
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base.arrays import Bools, Floats, Ints
-from .._base.lazy import pd
 from .._tables import Table
 from .._tables.column_units import time_reader
 from ..errors import InputError

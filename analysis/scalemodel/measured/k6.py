@@ -14,9 +14,10 @@ from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.arrays import Bools, Floats
-from .._base.lazy import pa, pc
 from .._tables import dates
 from .._tables.column_units import time_reader
 from ..errors import PARSER_ERRORS, InputError, malformed_as

@@ -6,10 +6,11 @@ from functools import partial
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.arrays import Floats
 from .._base.check import NeedsOption, quoted
-from .._base.lazy import pa, pc
 from .tables import unit_of
 
 _DURATION = r"(?P<minutes>(?:\d+h)?\d+m)?(?P<value>\d+(?:\.\d+)?)(?: ?(?P<unit>(?:[mnuµμ]|\\x..)?s\b))?"

@@ -11,9 +11,10 @@ from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.arrays import Ints
-from .._base.lazy import pa, pc
 from ..workload import logs
 from .files import File
 from .log_latencies import latency_reader

@@ -4,9 +4,9 @@ import math
 from statistics import NormalDist
 
 import numpy as np
+lazy import scipy
 
 from .._base.arrays import Floats
-from .._base.lazy import scipy
 from ..display import format_time
 from ..errors import InputError
 from .measurement import DEFAULT_PERCENTILES, ranks

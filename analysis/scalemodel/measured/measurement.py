@@ -8,12 +8,13 @@ from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .. import latency
 from .._base import check as _check
 from .._base.arrays import Bools, Floats, Ints
 from .._base.labels import check_samples, has_labels, in_one_order, in_order_of_names
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency.data import warn_about_unit
@@ -128,7 +129,7 @@ class Measurement(Shown):
         self._gather([Rows(**columns)])
 
     @classmethod
-    def of(cls, blocks: Iterable[Rows], read: Any = None) -> "Measurement":
+    def of(cls, blocks: Iterable[Rows], read: Any = None) -> Measurement:
         """Create a measurement from blocks of rows. `read` holds the notes made while reading them."""
         measurement = object.__new__(cls)
         measurement._gather(blocks, read)
@@ -147,7 +148,7 @@ class Measurement(Shown):
         )
         vars(self).update(_max_timeout=getattr(source, "_max_timeout", math.nan))
 
-    def _where(self, selection: Bools | Ints) -> "Measurement":
+    def _where(self, selection: Bools | Ints) -> Measurement:
         part = object.__new__(type(self))
         rows = np.flatnonzero(selection) if selection.dtype == bool else selection  # to scan a mask only once
         vars(part).update({name: _check.read_only(getattr(self, name)[rows]) for name in COLUMNS})
@@ -175,7 +176,7 @@ class Measurement(Shown):
             kind=self.kind,
         )
 
-    def only(self, label: str | None = None, ok: bool | None = None) -> "Measurement":
+    def only(self, label: str | None = None, ok: bool | None = None) -> Measurement:
         """Return the requests with one label, or those that succeeded (`ok`) or failed.
 
         Examples
@@ -281,7 +282,7 @@ class Measurement(Shown):
             return parts[0]
         return latency.Mixture(parts, [count[is_exact].sum(), count[~is_exact].sum()])
 
-    def percentiles(self, p: Sequence[float] = DEFAULT_PERCENTILES) -> "pd.DataFrame":
+    def percentiles(self, p: Sequence[float] = DEFAULT_PERCENTILES) -> pd.DataFrame:
         """Return for each percentile the estimate in seconds, and the range in which it lies."""
         low, high = np.array([self.percentile(share) for share in p]).T
         estimate = np.clip(self.law.quantile(p), low, high)
@@ -296,14 +297,14 @@ class Measurement(Shown):
         noun = "request" if self.requests == 1 else "requests"
         return f"{format_count(self.requests)} {noun}{duration_text}{failure_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the rows: time, latency (the middle of its range), ok, label, concurrency; low, high and count."""
         label = pd.Categorical.from_codes(self.label, pd.Index(self.labels))
         columns = {"time": self.time, "latency": midpoints(self.low, self.high), "ok": self.ok, "label": label}
         other_columns = {name: getattr(self, name) for name in ("concurrency", "low", "high", "count")}
         return pd.DataFrame(columns | other_columns)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the share of slower requests against latency, as a band where the measurement is imprecise."""
         ax = axes(ax)
         total = float(self.count.sum())

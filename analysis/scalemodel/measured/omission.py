@@ -5,9 +5,10 @@ from dataclasses import dataclass
 from functools import cached_property
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share, format_time
 from ..errors import InputError
 from .measurement import DEFAULT_PERCENTILES, Measurement
@@ -46,14 +47,14 @@ class CoordinatedOmission(Shown):
         share = format_share(self.omitted)
         return f"{share} of requests were omitted while users waited (one request every {format_time(self.interval)})"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return for each percentile the range as measured, and as corrected, in seconds."""
         bounds = [[*self.raw.percentile(p), *self.corrected.percentile(p)] for p in DEFAULT_PERCENTILES]
         table = pd.DataFrame(bounds, columns=["low", "high", "corrected low", "corrected high"])
         table.insert(0, "percentile", [f"p{100 * p:g}" for p in DEFAULT_PERCENTILES])
         return table
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the measured and the corrected tail of the latency."""
         ax = axes(ax)
         for measured in (self.raw, self.corrected):

@@ -5,9 +5,9 @@ from typing import NamedTuple
 
 import numpy as np
 from numpy.lib.stride_tricks import sliding_window_view
+lazy import scipy
 
 from .._base.arrays import Bools, Floats
-from .._base.lazy import scipy
 from .saturation import MAX_BACKLOG_SECONDS, MAX_LOAD_VARIATION, highest_equal_count
 
 MIN_PERIOD_SECONDS = 2.0

@@ -13,9 +13,10 @@ from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.arrays import Floats
-from .._base.lazy import pa, pc
 from ..errors import InputError
 from ..units import ms, us
 from .files import File

@@ -7,10 +7,12 @@ from pathlib import Path
 from textwrap import fill
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .. import display
+from .._base.arrays import LazyFrame
 from .._base.check import quoted
-from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, format_share
 from ..errors import InputError, InputTypeError
 
@@ -32,10 +34,10 @@ class Predicted(Shown):
         With the columns `COLUMNS`.
     """
 
-    table: "pd.DataFrame"
+    table: LazyFrame
 
     @cached_property
-    def measured(self) -> "pd.DataFrame":
+    def measured(self) -> pd.DataFrame:
         """The rows that have been measured."""
         return self.table[self.table["measured"].notna()].reset_index(drop=True)
 
@@ -54,13 +56,13 @@ class Predicted(Shown):
         deviations_text = f"half are within {format_share(median)}, 90% within {format_share(p90)}"
         return f"{len(self.measured)} predictions checked against real servers: {deviations_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per quantity: the prediction, the measurement and the error."""
         rows = self.table.drop(columns=["difference", "made"])
         rows.insert(len(rows.columns) - 1, "off_%", 100 * self.table["difference"])
         return rows
 
-    def by_experiment(self) -> "pd.DataFrame":
+    def by_experiment(self) -> pd.DataFrame:
         """Return one row per experiment: its prediction errors, and the details of the largest one."""
         rows = self.measured.assign(off=100 * self.measured["difference"].abs())
         groups = rows.groupby("experiment", sort=False)["off"]
@@ -69,7 +71,7 @@ class Predicted(Shown):
         statistics = {"numbers": groups.size(), "typically_off_%": groups.median(), "at_most_off_%": groups.max()}
         return pd.DataFrame(statistics).join(columns).reset_index()
 
-    def plot(self, ax: "Axes | None" = None, most: int = 50) -> "Axes":
+    def plot(self, ax: Axes | None = None, most: int = 50) -> Axes:
         """Plot the prediction errors, with the range of the repeated runs as a line.
 
         Only the `most` largest errors are shown.

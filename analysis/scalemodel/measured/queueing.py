@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base.arrays import Bools, Floats, Ints
-from .._base.lazy import pd
 from .saturation import MAX_HEALTHY_FAILURES, MAX_LOAD_VARIATION, MIN_SLOWDOWN
 from .sustained import MIN_DEVIATIONS
 

@@ -36,7 +36,7 @@ class Successes(NamedTuple):
     weight: Floats
     kind: Ints
 
-    def at(self, rows: Ints | Bools) -> "Successes":
+    def at(self, rows: Ints | Bools) -> Successes:
         """Return some of the rows."""
         return Successes._make(values[rows] for values in self)
 

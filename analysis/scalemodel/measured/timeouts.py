@@ -1,9 +1,9 @@
 """The failures that timed out. They belong to the latencies, although other failures do not."""
 
 import numpy as np
+lazy import scipy
 
 from .._base.arrays import Bools, Floats
-from .._base.lazy import scipy
 from ..units import us
 from .measurement import Measurement
 from .saturation import MIN_SLOWDOWN

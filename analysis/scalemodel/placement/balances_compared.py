@@ -3,7 +3,9 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from .._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .._base.mapping import FrozenMapping
 from ..display import Shown, axes, band
 from ..errors import InputError
@@ -45,7 +47,7 @@ class BalancesCompared(Shown):
         medians = [f"{band(way.peak_to_mean)[1]:.2f} with {name}" for name, way in self.ways.items()]
         return f"Peak-to-mean load: {', '.join(medians)}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per placement, with the median, 5th and 95th percentile of its peak-to-mean ratio.
 
         Returns
@@ -58,7 +60,7 @@ class BalancesCompared(Shown):
         frame = pd.DataFrame(rows, columns=["way", "peak_to_mean_low", "peak_to_mean", "peak_to_mean_high"])
         return frame[["way", "peak_to_mean", "peak_to_mean_low", "peak_to_mean_high"]]
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the load of the busiest node as a percentage above the mean.
 
         Parameters

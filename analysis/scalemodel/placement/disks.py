@@ -3,10 +3,11 @@
 from dataclasses import dataclass
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_share
 from .placement import Placement
 from .ring_failures import ownership_after_failures
@@ -72,7 +73,7 @@ class DiskUse(Shown):
             f"{format_share(round(self.fullest_after, 2))} after node {self.worst_failure} fails"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return each surviving node's disk usage as a fraction of capacity, highest after the worst failure first.
 
         Returns
@@ -91,7 +92,7 @@ class DiskUse(Shown):
         usage = frame["after_the_death"].to_numpy(np.float32)  # the last bits must not order equal disks
         return frame.iloc[np.argsort(-usage, kind="stable")].reset_index(drop=True)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the disk usage of each node, and the increase after the worst failure.
 
         Parameters

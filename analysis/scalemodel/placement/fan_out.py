@@ -6,10 +6,12 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import pandas as pd
+lazy import scipy
+lazy from matplotlib.axes import Axes
 
 from .._base.arrays import Floats
 from .._base.check import number, share, whole
-from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_bytes, format_share
 from ..errors import InputError, InputTypeError
 from ..workload import Workload
@@ -66,7 +68,7 @@ class FanOut(Shown):
             "requests touch only one"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per possible number of nodes or tablets.
 
         Returns
@@ -84,7 +86,7 @@ class FanOut(Shown):
             }
         )
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the probability of each number of nodes or tablets.
 
         Parameters
@@ -236,7 +238,7 @@ class JoinCost(Shown):
             f"{_JOIN_LABELS[co_partitioned_row[0]]}"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per join strategy: total bytes sent, and the most bytes received by any one node.
 
         Returns

@@ -19,7 +19,7 @@ class Flows:
     shares: Floats
 
     @classmethod
-    def summed(cls, shape: tuple[int, int], *blocks: tuple[Any, Any, Any]) -> "Flows":
+    def summed(cls, shape: tuple[int, int], *blocks: tuple[Any, Any, Any]) -> Flows:
         """Add up blocks of sources, destinations and shares. The three arrays of a block are broadcast."""
         flat_blocks = [[array.ravel() for array in np.broadcast_arrays(*block)] for block in blocks]
         sources, destinations, shares = map(np.concatenate, zip(*flat_blocks, strict=True))

@@ -5,10 +5,12 @@ from dataclasses import dataclass
 from functools import cache
 
 import numpy as np
+lazy import pandas as pd
+lazy import scipy
+lazy from matplotlib.axes import Axes
 
 from .._base.arrays import Floats
 from .._base.check import positive, whole
-from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_share
 from ..errors import InputError
 from ..workload import Popularity, Workload
@@ -66,7 +68,7 @@ class HotKeyRelief(Shown):
             f"{best_row[-1]:.2f})"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per mitigation.
 
         Returns
@@ -84,7 +86,7 @@ class HotKeyRelief(Shown):
         """
         return pd.DataFrame(self.remedies, columns=["remedy", "keys", "copies", "reach_nodes_share", "peak_to_mean"])
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the load of the busiest node against the number of keys that are cached, replicated or split.
 
         Parameters

@@ -13,10 +13,10 @@ from collections.abc import Callable
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import scipy
 
 from .._base.arrays import Floats
 from .._base.check import floats, whole
-from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels import occupancy as kernels
 

@@ -15,11 +15,11 @@ from typing import Any, overload
 
 import numpy as np
 from numpy.typing import ArrayLike
+lazy import scipy
 
 from .._base.arrays import Floats
 from .._base.check import array_of, broadcast, share, whole
 from .._base.labels import in_order_of
-from .._base.lazy import scipy
 from ..errors import InputError
 from ..topology import MOST_NODES
 from .occupancy import first_satisfying
@@ -87,7 +87,7 @@ def expected_peak_to_mean(nodes: Any, vnodes: Any) -> float | Floats:
     vnodes = in_order_of(nodes, vnodes, "vnodes")
     node_counts, vnode_counts = broadcast(nodes=array_of(nodes, "nodes"), vnodes=array_of(vnodes, "vnodes"))
     if node_counts.ndim:
-        peaks = map(expected_peak_to_mean, node_counts.ravel().tolist(), vnode_counts.ravel().tolist())
+        peaks = map(expected_peak_to_mean, node_counts.ravel().tolist(), vnode_counts.ravel().tolist(), strict=False)
         return np.fromiter(peaks, np.float64).reshape(node_counts.shape)
     n, k = _checked_sizes(nodes, vnodes)
     gamma = scipy.stats.gamma(k)

@@ -3,9 +3,10 @@
 from dataclasses import dataclass
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base.arrays import Floats
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share
 from ..workload import Workload
 from ..workload.model import as_workload, popularity_of
@@ -56,7 +57,7 @@ class ShardLoads(Shown):
             f"{format_share(self.hottest_key[shard] / self.share[shard])} of its load"
         )
 
-    def to_frame(self, most: int = 10) -> "pd.DataFrame":
+    def to_frame(self, most: int = 10) -> pd.DataFrame:
         """Return the `most` hottest shards: node, share of the requests, and the share of their hottest key.
 
         Parameters
@@ -75,7 +76,7 @@ class ShardLoads(Shown):
         columns = {"shard": order, "node": names, "requests_share": self.share[order]}
         return pd.DataFrame(columns | {"hottest_key_share": self.hottest_key[order]})
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the request share of each shard and of its hottest key, hottest shard first.
 
         Parameters

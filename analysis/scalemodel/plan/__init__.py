@@ -24,56 +24,52 @@ tables in Python with `Plan.of`.
 (True, 0.17)
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.lazy import import_on_use
-
-if TYPE_CHECKING:
-    from ..workload import Workload as Workload
-    from .cache_target import CacheTarget as CacheTarget
-    from .cluster_model.checks.targets import Targets as Targets
-    from .cluster_model.design.clients import Clients as Clients
-    from .cluster_model.design.design import Cache as Cache
-    from .cluster_model.design.design import Consistency as Consistency
-    from .cluster_model.design.design import Design as Design
-    from .cluster_model.design.design import Latencies as Latencies
-    from .cluster_model.design.design import Placing as Placing
-    from .cluster_model.design.risks import Risks as Risks
-    from .cluster_model.design.search_space import Space as Space
-    from .cluster_model.state.state import Model as Model
-    from .cluster_model.state.state import State as State
-    from .evaluation.cluster_evaluation import Evaluation as Evaluation
-    from .evaluation.evaluate import evaluate as evaluate
-    from .evaluation.option import Option as Option
-    from .evaluation.options import Options as Options
-    from .evaluation.scenarios.odds import Odds as Odds
-    from .evaluation.scenarios.odds import simulate_scenarios as simulate_scenarios
-    from .exports import LoadTest as LoadTest
-    from .exports import export as export
-    from .fitting.cluster import Fitted as Fitted
-    from .fitting.cluster import fit_plan as fit_plan
-    from .fitting.system import FittedSystem as FittedSystem
-    from .fitting.system import fit_system as fit_system
-    from .lesson import Lesson as Lesson
-    from .lesson import file_or_example as file_or_example
-    from .monitoring.metrics import Metrics as Metrics
-    from .monitoring.observed import Observed as Observed
-    from .monitoring.observed import observe as observe
-    from .parameters import with_parameters as with_parameters
-    from .plan import Plan as Plan
-    from .plan import read_plan as read_plan
-    from .quantity import Quantiles as Quantiles
-    from .report.sliders import interactive as interactive
-    from .search.comparison.comparing import compare as compare
-    from .search.designs.designs import Designs as Designs
-    from .search.designs.exploration import explore as explore
-    from .search.designs.optimum import optimize as optimize
-    from .search.designs.pareto_front import pareto as pareto
-    from .search.designs.robust import optimize_robust as optimize_robust
-    from .search.sensitivity.sensitivity import Tornado as Tornado
-    from .search.sensitivity.sensitivity import sensitivity as sensitivity
-    from .search.sensitivity.utilisation_limit import Fullness as Fullness
-    from .search.sensitivity.utilisation_limit import max_utilisation as max_utilisation
-    from .system_plan import SystemPlan as SystemPlan
+lazy from ..workload import Workload as Workload
+lazy from .cache_target import CacheTarget as CacheTarget
+lazy from .cluster_model.checks.targets import Targets as Targets
+lazy from .cluster_model.design.clients import Clients as Clients
+lazy from .cluster_model.design.design import Cache as Cache
+lazy from .cluster_model.design.design import Consistency as Consistency
+lazy from .cluster_model.design.design import Design as Design
+lazy from .cluster_model.design.design import Latencies as Latencies
+lazy from .cluster_model.design.design import Placing as Placing
+lazy from .cluster_model.design.risks import Risks as Risks
+lazy from .cluster_model.design.search_space import Space as Space
+lazy from .cluster_model.state.state import Model as Model
+lazy from .cluster_model.state.state import State as State
+lazy from .evaluation.cluster_evaluation import Evaluation as Evaluation
+lazy from .evaluation.evaluate import evaluate as evaluate
+lazy from .evaluation.option import Option as Option
+lazy from .evaluation.options import Options as Options
+lazy from .evaluation.scenarios.odds import Odds as Odds
+lazy from .evaluation.scenarios.odds import simulate_scenarios as simulate_scenarios
+lazy from .exports import LoadTest as LoadTest
+lazy from .exports import export as export
+lazy from .fitting.cluster import Fitted as Fitted
+lazy from .fitting.cluster import fit_plan as fit_plan
+lazy from .fitting.system import FittedSystem as FittedSystem
+lazy from .fitting.system import fit_system as fit_system
+lazy from .lesson import Lesson as Lesson
+lazy from .lesson import file_or_example as file_or_example
+lazy from .monitoring.metrics import Metrics as Metrics
+lazy from .monitoring.observed import Observed as Observed
+lazy from .monitoring.observed import observe as observe
+lazy from .parameters import with_parameters as with_parameters
+lazy from .plan import Plan as Plan
+lazy from .plan import read_plan as read_plan
+lazy from .quantity import Quantiles as Quantiles
+lazy from .report.sliders import interactive as interactive
+lazy from .search.comparison.comparing import compare as compare
+lazy from .search.designs.designs import Designs as Designs
+lazy from .search.designs.exploration import explore as explore
+lazy from .search.designs.optimum import optimize as optimize
+lazy from .search.designs.pareto_front import pareto as pareto
+lazy from .search.designs.robust import optimize_robust as optimize_robust
+lazy from .search.sensitivity.sensitivity import Tornado as Tornado
+lazy from .search.sensitivity.sensitivity import sensitivity as sensitivity
+lazy from .search.sensitivity.utilisation_limit import Fullness as Fullness
+lazy from .search.sensitivity.utilisation_limit import max_utilisation as max_utilisation
+lazy from .system_plan import SystemPlan as SystemPlan
 
 import_on_use(__name__)

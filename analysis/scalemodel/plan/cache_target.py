@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Self
+from typing import Any, Self
 
 from .._base import check as _check
 from .._base.server_memory import server_bytes
@@ -14,9 +14,13 @@ from ..workload.traced import Traced
 from .cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
 from .quantity import quantity
 from .questions.cache_size import CacheSize
+lazy from ..cache import MissRatioCurve, Trace, miss_ratio_curve
+lazy from ..cache.curve import target_miss_ratio
+lazy from ..cache.traced_hits import as_stored
+lazy from ..workload.trace import as_trace
 
-if TYPE_CHECKING:
-    from ..cache import MissRatioCurve, Trace
+type LazyMissRatioCurve = MissRatioCurve  # in a field, the name itself would be imported at once
+type LazyTrace = Trace
 
 
 @dataclass(frozen=True, eq=False)
@@ -54,8 +58,8 @@ class CacheTarget:
     objects: int
     memory: float
     basis: str
-    curve: "MissRatioCurve" = field(repr=False)
-    trace: "Trace | None" = field(default=None, repr=False)
+    curve: LazyMissRatioCurve = field(repr=False)
+    trace: LazyTrace | None = field(default=None, repr=False)
 
     @classmethod
     def of_log(cls, log: Any, hit_ratio: float | str, object_bytes: float | ObjectSize | None = None) -> Self:
@@ -75,10 +79,6 @@ class CacheTarget:
         CacheTarget
             Its `objects` and `memory` are the size of the cache.
         """
-        from ..cache import Trace, miss_ratio_curve  # imported on use, because they load numba
-        from ..cache.traced_hits import as_stored
-        from ..workload.trace import as_trace
-
         try:
             trace = Trace.read(log) if isinstance(log, str | Path) else as_trace(log, "log")
         except OSError as error:
@@ -136,10 +136,8 @@ def _share(hit_ratio: float | str) -> float:
     return _check.share(quantity(hit_ratio, "share", "hit_ratio"), "hit_ratio")
 
 
-def _smallest_size(curve: "MissRatioCurve", hit_ratio: float) -> tuple[float, bool, int]:
+def _smallest_size(curve: MissRatioCurve, hit_ratio: float) -> tuple[float, bool, int]:
     """Return the hit ratio or the curve's best one, whether that is the former, and the smallest size that has it."""
-    from ..cache.curve import target_miss_ratio
-
     fewest_misses = float(curve.miss_ratios.min())
     if fewest_misses <= target_miss_ratio(None, hit_ratio):
         return hit_ratio, True, curve.size_for(hit_ratio=hit_ratio)

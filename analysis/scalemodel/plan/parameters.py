@@ -1,6 +1,6 @@
 """The parameters in the first cell of a notebook, as changes of its plan."""
 
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from .._base import check as _check
 from .._base.mapping import without_none
@@ -10,10 +10,8 @@ from .file.tables.observed import MEASUREMENTS
 from .plan import Plan
 from .quantity import quantity
 
-P = TypeVar("P", bound=BasePlan)
 
-
-def with_parameters(
+def with_parameters[P: BasePlan](
     plan: P,
     *,
     nodes: int | None = None,

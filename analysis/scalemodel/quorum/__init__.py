@@ -14,35 +14,31 @@ computed exactly.
 (2.182, 1, '5.910e-04')
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.type_checks import check_kinds
-
-if TYPE_CHECKING:
-    from .best_systems import pareto as pareto
-    from .best_systems import search as search
-    from .builders import aurora_quorums as aurora_quorums
-    from .builders import grid as grid
-    from .builders import hierarchical as hierarchical
-    from .builders import paths as paths
-    from .builders import primary_backup_quorums as primary_backup_quorums
-    from .builders import read_one_write_all as read_one_write_all
-    from .builders import tree as tree
-    from .expression import Expression as Expression
-    from .expression import Node as Node
-    from .expression import choose as choose
-    from .expression import majority as majority
-    from .expression import parse as parse
-    from .expression import weighted as weighted
-    from .search_results import Found as Found
-    from .search_results import ParetoFront as ParetoFront
-    from .search_results import SearchResult as SearchResult
-    from .strategy import Strategy as Strategy
-    from .system import QuorumSystem as QuorumSystem
-    from .unavailability import Thresholds as Thresholds
-    from .unavailability import Unavailability as Unavailability
-    from .unavailability import thresholds as thresholds
-    from .ways import QuorumWays as QuorumWays
-    from .ways import Way as Way
+lazy from .best_systems import pareto as pareto
+lazy from .best_systems import search as search
+lazy from .builders import aurora_quorums as aurora_quorums
+lazy from .builders import grid as grid
+lazy from .builders import hierarchical as hierarchical
+lazy from .builders import paths as paths
+lazy from .builders import primary_backup_quorums as primary_backup_quorums
+lazy from .builders import read_one_write_all as read_one_write_all
+lazy from .builders import tree as tree
+lazy from .expression import Expression as Expression
+lazy from .expression import Node as Node
+lazy from .expression import choose as choose
+lazy from .expression import majority as majority
+lazy from .expression import parse as parse
+lazy from .expression import weighted as weighted
+lazy from .search_results import Found as Found
+lazy from .search_results import ParetoFront as ParetoFront
+lazy from .search_results import SearchResult as SearchResult
+lazy from .strategy import Strategy as Strategy
+lazy from .system import QuorumSystem as QuorumSystem
+lazy from .unavailability import Thresholds as Thresholds
+lazy from .unavailability import Unavailability as Unavailability
+lazy from .unavailability import thresholds as thresholds
+lazy from .ways import QuorumWays as QuorumWays
+lazy from .ways import Way as Way
 
 check_kinds(__name__)

@@ -6,19 +6,19 @@ Protocols that define both sides return a `QuorumSystem`.
 
 import itertools
 from collections.abc import Iterable, Sequence
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base.arrays import ArrayData
 from .._base.check import is_frame, quoted, warn, whole
-from .._base.lazy import pd
 from ..errors import InputError, InputTypeError
 from ..topology import MOST_NODES, Topology
 from .expression import Expression, Node, choose, gate, majority
 from .system import QuorumSystem
 
-Nodes: TypeAlias = int | Iterable[Node | str] | ArrayData
+type Nodes = int | Iterable[Node | str] | ArrayData
 """A number of nodes (``n0``, ``n1``, …), their names, nodes, or a frame with a row per node."""
 
 MAX_PATHS_ORDER = 3
@@ -49,7 +49,7 @@ def nodes_of(nodes: Nodes) -> list[Node]:
     return node_list
 
 
-def _nodes_in(frame: "pd.DataFrame") -> list[Node]:
+def _nodes_in(frame: pd.DataFrame) -> list[Node]:
     """Return the nodes of a frame. A column can be any argument of `Node`, and the place is the zone by default."""
     topology = Topology(frame, weights=[1.0] * len(frame))
     arguments = ["read_capacity", "write_capacity", "latency", "place", "cost"]

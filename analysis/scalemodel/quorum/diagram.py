@@ -66,7 +66,7 @@ class Diagram:
         self._roots: dict[Expression, int] = {}
 
     @classmethod
-    def of(cls, expression: Expression, f: int = 0) -> "Diagram":
+    def of(cls, expression: Expression, f: int = 0) -> Diagram:
         """Return the diagram of one expression. Its root represents the sets that keep a quorum after `f` failures."""
         diagram = cls(expression.nodes)
         diagram.expression_root = diagram.resilient(diagram.root(expression), f)

@@ -15,7 +15,7 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from numbers import Real
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
 
@@ -24,9 +24,7 @@ from .._base.check import duration, is_frame, is_na, is_series, nearest, number,
 from .._base.labels import has_labels
 from ..errors import InputError, InputTypeError
 from ..latency.data import is_from_scipy, is_latency_like, latency_of
-
-if TYPE_CHECKING:
-    from .diagram import Diagram
+lazy from .diagram import Diagram
 
 MAX_DEPTH = 100
 """Maximum nesting depth of an expression."""
@@ -39,16 +37,16 @@ class Expression(ABC):
     `majority` and `weighted`, or from text with `parse`.
     """
 
-    parts: "tuple[Expression, ...]"
+    parts: tuple[Expression, ...]
 
-    def __mul__(self, other: "Expression") -> "Expression":
+    def __mul__(self, other: Expression) -> Expression:
         return gate(None, [self, _checked_expression(other)])
 
-    def __add__(self, other: "Expression") -> "Expression":
+    def __add__(self, other: Expression) -> Expression:
         return gate(1, [self, _checked_expression(other)])
 
     @property
-    def nodes(self) -> tuple["Node", ...]:
+    def nodes(self) -> tuple[Node, ...]:
         """The nodes that occur, each once, in order of appearance."""
         return unique_nodes([self])
 
@@ -77,7 +75,7 @@ class Expression(ABC):
             return int(_fewest_failures(self)) - 1
         return self._diagram().resilience
 
-    def leaves(self) -> Iterator["Node"]:
+    def leaves(self) -> Iterator[Node]:
         """Yield the nodes in order of appearance, as often as they occur.
 
         Returns
@@ -90,7 +88,7 @@ class Expression(ABC):
         for part in self.parts:
             yield from part.leaves()
 
-    def gates(self) -> Iterator["Gate"]:
+    def gates(self) -> Iterator[Gate]:
         """Yield every gate, outer ones first.
 
         Returns
@@ -105,7 +103,7 @@ class Expression(ABC):
             yield from part.gates()
 
     @abstractmethod
-    def dual(self) -> "Expression":
+    def dual(self) -> Expression:
         """Return the expression whose quorums are the sets that intersect every quorum of this one.
 
         Returns
@@ -121,7 +119,7 @@ class Expression(ABC):
         """
 
     @abstractmethod
-    def holds(self, up: Mapping["Node", Any]) -> Any:
+    def holds(self, up: Mapping[Node, Any]) -> Any:
         """Return whether the nodes that are up contain a quorum.
 
         Parameters
@@ -135,7 +133,7 @@ class Expression(ABC):
             Whether there is a quorum, in each case.
         """
 
-    def is_quorum(self, nodes: Iterable["Node | str"]) -> bool:
+    def is_quorum(self, nodes: Iterable[Node | str]) -> bool:
         """Return whether a set of nodes, given as nodes or names, contains a quorum.
 
         Parameters
@@ -178,7 +176,7 @@ class Expression(ABC):
         """Return the number of minimal quorums."""
         return _count_quorums(self) if self.simple else self._diagram().quorum_count()
 
-    def equivalent(self, other: "Expression") -> bool:
+    def equivalent(self, other: Expression) -> bool:
         """Return whether both expressions have the same quorums.
 
         Parameters
@@ -194,14 +192,10 @@ class Expression(ABC):
         """
         if self.simple and other.simple:  # simple forms are unique up to order (Möhring and Radermacher 1984)
             return canonical(self) == canonical(other)
-        from .diagram import Diagram
-
         diagram = Diagram(unique_nodes([self, other]))
         return diagram.root(self) == diagram.root(other)
 
-    def _diagram(self) -> "Diagram":
-        from .diagram import Diagram
-
+    def _diagram(self) -> Diagram:
         return Diagram.of(self)
 
 
@@ -285,7 +279,7 @@ class Node(Expression):
         low, high = (self.latency, self.latency) if isinstance(self.latency, float) else self._distribution.support
         return low if low == high else None
 
-    def dual(self) -> "Expression":
+    def dual(self) -> Expression:
         """Return the node, which is its own dual.
 
         Returns
@@ -295,7 +289,7 @@ class Node(Expression):
         """
         return self
 
-    def holds(self, up: Mapping["Node", Any]) -> Any:
+    def holds(self, up: Mapping[Node, Any]) -> Any:
         """Return whether the node is up.
 
         Parameters
@@ -500,7 +494,7 @@ def parse(text: str, nodes: Iterable[Node] = ()) -> Expression:
     def votes_of(syntax: ast.expr) -> Any:
         try:
             return ast.literal_eval(syntax)
-        except (ValueError, TypeError):
+        except ValueError, TypeError:
             raise InputError(f"{error_prefix}: votes must be numbers (got {quoted(ast.unparse(syntax))})") from None
 
     def build(syntax: ast.expr) -> Expression:
@@ -535,7 +529,7 @@ def parse(text: str, nodes: Iterable[Node] = ()) -> Expression:
         return build(ast.parse(text.strip(), mode="eval").body)
     except SyntaxError:
         raise InputError(f"{error_prefix}; a valid example is 'a * b + choose(2, c, d, e)'") from None
-    except (RecursionError, MemoryError):  # of Python's own parser, too
+    except RecursionError, MemoryError:  # of Python's own parser, too
         raise InputError(f"{error_prefix}: it has too many parts; write a long sum as choose(1, a, b, ...)") from None
 
 
@@ -563,7 +557,7 @@ def aligned(first: Expression, second: Expression) -> bool:
     """Return whether both differ only in their thresholds, as an expression and its dual do."""
     if not isinstance(first, Gate) or not isinstance(second, Gate):
         return first == second
-    return first.votes == second.votes and all(map(aligned, first.parts, second.parts))
+    return first.votes == second.votes and all(map(aligned, first.parts, second.parts, strict=False))
 
 
 def _fewest_failures(expression: Expression) -> float:

@@ -235,19 +235,19 @@ class Entries(NamedTuple):
     """Number of rows."""
 
     @classmethod
-    def of(cls, triplets: Sequence[tuple[int, int, float]], height: int) -> "Entries":
+    def of(cls, triplets: Sequence[tuple[int, int, float]], height: int) -> Entries:
         """Build the entries from (row, column, value) triplets."""
         rows, columns, values = zip(*triplets, strict=True) if triplets else ((), (), ())
         return cls(np.array(rows, np.int64), np.array(columns, np.int64), np.array(values, np.float64), height)
 
     @classmethod
-    def of_matrix(cls, matrix: Floats) -> "Entries":
+    def of_matrix(cls, matrix: Floats) -> Entries:
         """Return the non-zero entries of a dense matrix."""
         rows, columns = np.nonzero(matrix)
         return cls(rows, columns, matrix[rows, columns], len(matrix))
 
     @classmethod
-    def stacked(cls, blocks: Sequence["Entries"]) -> "Entries":
+    def stacked(cls, blocks: Sequence[Entries]) -> Entries:
         """Return blocks of rows, one below the other."""
         row_offsets = np.cumsum([0, *(block.height for block in blocks)])
         if not blocks:
@@ -259,7 +259,7 @@ class Entries(NamedTuple):
             int(row_offsets[-1]),
         )
 
-    def shifted(self, columns: int) -> "Entries":
+    def shifted(self, columns: int) -> Entries:
         """Return the same rows, shifted to the right by `columns`."""
         return self._replace(columns=self.columns + columns)
 

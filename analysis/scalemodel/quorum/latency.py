@@ -76,7 +76,7 @@ class Picked:
     minimal: bool
 
     @classmethod
-    def of(cls, expression: Expression, nodes: Sequence[Node], sets: Bools) -> "Picked":
+    def of(cls, expression: Expression, nodes: Sequence[Node], sets: Bools) -> Picked:
         """Create the object, and determine whether every member of every set must respond."""
         up = {node: sets[:, i].copy() for i, node in enumerate(nodes)}
         for i, node in enumerate(nodes):
@@ -152,9 +152,7 @@ class QuorumLatency(Latency):
     """Picked sets and the probability of each; the probabilities of all parts sum to 1."""
 
     @classmethod
-    def of(
-        cls, sides: Sequence[Expression], nodes: Sequence[Node], mix: Mix, picks: Sequence[Picks]
-    ) -> "QuorumLatency":
+    def of(cls, sides: Sequence[Expression], nodes: Sequence[Node], mix: Mix, picks: Sequence[Picks]) -> QuorumLatency:
         """Return the latency of a mix of reads and writes, given the quorums and picks of each side."""
         parts = []
         for share, expression, (sets, chances) in zip((mix.reads, mix.writes), sides, picks, strict=True):

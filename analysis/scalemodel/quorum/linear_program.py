@@ -41,17 +41,17 @@ and Wool, "The load, capacity, and availability of quorum systems", SIAM J. Comp
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
+lazy import scipy
 
 from .._base.arrays import Floats, Ints
-from .._base.lazy import scipy
 from .expression import Node
 from .flows import Entries, Picks, Side
 from .read_fraction import Mix
 
-Sides: TypeAlias = tuple[Side, Side]
+type Sides = tuple[Side, Side]
 """The read side and the write side."""
 
 MAX_DENSE_ENTRIES = 20_000

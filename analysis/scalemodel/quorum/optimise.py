@@ -10,7 +10,7 @@ import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, Literal, TypeAlias, get_args
+from typing import Any, Literal, get_args
 
 import numpy as np
 
@@ -26,8 +26,8 @@ from .latency import Picked, QuorumLatency, constant_latencies, log_in_time, war
 from .linear_program import Sides, Solution, minimise
 from .read_fraction import Mix
 
-Goal: TypeAlias = Literal["load", "network", "latency", "percentile", "cost"]
-GOALS = get_args(Goal)
+type Goal = Literal["load", "network", "latency", "percentile", "cost"]
+GOALS = get_args(Goal.__value__)
 
 MAX_QUORUMS = 20_000
 """Maximum number of minimal quorums per side that can be listed explicitly."""
@@ -61,7 +61,7 @@ class Task:
     """For the goal ``percentile``: the limit on that quantile, in seconds."""
 
     @classmethod
-    def of(cls, goal: str, limits: Mapping[str, float | None], percentile: Any) -> "Task":
+    def of(cls, goal: str, limits: Mapping[str, float | None], percentile: Any) -> Task:
         """Check the options of `QuorumSystem.strategy`; limits that are None are left out."""
         one_of(goal, "optimize", GOALS)
         checked_limits = {

@@ -3,7 +3,6 @@
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TypeAlias
 
 import numpy as np
 
@@ -11,7 +10,7 @@ from .._base.arrays import Floats
 from .._base.check import share
 from ..errors import InputError
 
-ReadFraction: TypeAlias = float | Mapping[float, float]
+type ReadFraction = float | Mapping[float, float]
 """A number from 0 (only writes) to 1 (only reads), or a mapping from such numbers to their probabilities."""
 
 

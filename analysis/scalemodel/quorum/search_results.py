@@ -4,8 +4,10 @@ import itertools
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .._base.check import nearest
-from .._base.lazy import Axes, pd
 from ..display import DASHES, PALETTE, Shown, axes
 from ..errors import InputError
 from .read_fraction import ReadFraction
@@ -90,7 +92,7 @@ class SearchResult(Shown):
         status = "exhaustive search" if self.complete else "time limit reached"
         return f"Best of {self.examined} quorum systems by {self.goal} ({status}): reads {self.system.reads}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per system of the ranking.
 
         The columns are ``reads`` and ``writes`` (the expressions), ``load`` (seconds of work per request), ``capacity``
@@ -112,7 +114,7 @@ class SearchResult(Shown):
         ]
         return pd.DataFrame(rows)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the load of each node under the best strategy.
 
         Parameters
@@ -150,7 +152,7 @@ class ParetoFront(Shown):
         suffix = "" if self.complete else " (time limit reached)"
         return f"{len(self.points)} of {self.examined} quorum systems are on the Pareto front{suffix}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per point: the reads of the system, and the objectives.
 
         The column ``reads`` holds the expression, whose dual gives the writes. Each objective has a column with its
@@ -160,7 +162,7 @@ class ParetoFront(Shown):
         """
         return pd.DataFrame([{"reads": str(entry.system.reads), **values} for entry, values in self.points])
 
-    def plot(self, ax: "Axes | None" = None, x: str | None = None, y: str | None = None) -> "Axes":
+    def plot(self, ax: Axes | None = None, x: str | None = None, y: str | None = None) -> Axes:
         """Plot two objectives against each other (by default the first two), with a third shown by colour.
 
         The load is shown as capacity: the request rate at which the busiest node saturates.

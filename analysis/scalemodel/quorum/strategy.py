@@ -3,13 +3,14 @@
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Literal, TypeAlias
+from typing import Any, Literal
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base.arrays import Bools, Floats
 from .._base.check import floats, one_of, share, whole
-from .._base.lazy import Axes, pd
 from ..display import DASHES, PALETTE, Shown, axes
 from ..errors import InputError
 from ..streams import stream
@@ -17,11 +18,11 @@ from .expression import Node, names_of
 from .flows import Picks
 from .latency import QuorumLatency, warn_about_dependent_nodes
 from .read_fraction import ReadFraction, mix_of
+lazy from .system import QuorumSystem
 
-if TYPE_CHECKING:
-    from .system import QuorumSystem
+type LazyQuorumSystem = QuorumSystem  # in a field, the name itself would be imported at once
 
-Mean: TypeAlias = Literal["arithmetic", "harmonic"]
+type Mean = Literal["arithmetic", "harmonic"]
 
 MAX_NAMES_IN_LEGEND = 6
 """Maximum number of node names in one legend entry."""
@@ -53,7 +54,7 @@ class Strategy(Shown):
     (0.6667, 0.3333)
     """
 
-    system: "QuorumSystem"
+    system: LazyQuorumSystem
     read_quorums: Bools = field(repr=False)
     read_chances: Floats = field(repr=False)
     write_quorums: Bools = field(repr=False)
@@ -222,7 +223,7 @@ class Strategy(Shown):
         """One-line summary."""
         return f"Strategy with {len(self.read_chances)} read and {len(self.write_chances)} write quorums"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per quorum in use, most probable first.
 
         Reads come before writes. The columns are ``request`` ("read" or "write"), ``quorum`` (the node names, joined by
@@ -234,7 +235,7 @@ class Strategy(Shown):
             rows += sorted(side_rows, key=lambda row: (-round(row[2], 12), row[1]))
         return pd.DataFrame(rows, columns=["request", "quorum", "probability"])
 
-    def summary(self, read_fraction: ReadFraction, percentiles: Iterable[float] = (0.99,)) -> "pd.DataFrame":
+    def summary(self, read_fraction: ReadFraction, percentiles: Iterable[float] = (0.99,)) -> pd.DataFrame:
         """Return one row with the load, both capacities, the network load and, if the nodes have any, the latencies.
 
         Parameters
@@ -264,7 +265,7 @@ class Strategy(Shown):
             row |= {f"p{100 * p:g}_ms": 1e3 * self.latency(read_fraction, p) for p in percentiles}
         return pd.DataFrame([row])
 
-    def plot(self, ax: "Axes | None" = None, read_fraction: ReadFraction = 0.5) -> "Axes":
+    def plot(self, ax: Axes | None = None, read_fraction: ReadFraction = 0.5) -> Axes:
         """Plot the utilisation of each node by reads and writes when the busiest node saturates.
 
         Parameters
@@ -295,7 +296,7 @@ class Strategy(Shown):
         ax.legend(ncols=2, loc="upper right")
         return ax
 
-    def plot_load(self, ax: "Axes | None" = None) -> "Axes":
+    def plot_load(self, ax: Axes | None = None) -> Axes:
         """Plot the load of each node against the read fraction, and highlight the maximum.
 
         Parameters
@@ -332,7 +333,7 @@ class Strategy(Shown):
         return [node.name for node, member in zip(self.nodes, row, strict=True) if member]
 
 
-def picks_of(quorums: Mapping[Iterable[str], float], system: "QuorumSystem", side: Literal["reads", "writes"]) -> Picks:
+def picks_of(quorums: Mapping[Iterable[str], float], system: QuorumSystem, side: Literal["reads", "writes"]) -> Picks:
     """Parse ``{quorum: weight}`` for one side, and normalise the weights."""
     if not isinstance(quorums, Mapping) or not quorums:
         raise InputError(f"{side} must be a non-empty {{quorum: weight, ...}} mapping (got {quorums!r})")

@@ -6,9 +6,10 @@ from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base.check import floats, labelled, nearest, number
-from .._base.lazy import Axes, pd
 from ..display import DASHES, PALETTE, Shown, axes, format_nines, nines
 from ..errors import InputError
 from ..failures import Failures
@@ -45,7 +46,7 @@ class Unavailability(Shown):
         """One-line summary."""
         return f"Availability: reads {format_nines(self.read)}, writes {format_nines(self.write)}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per kind of request, with its unavailability, nines and yearly downtime.
 
         The columns are ``request``, ``unavailability`` (a probability), ``nines`` and ``downtime_min_per_year``
@@ -55,7 +56,7 @@ class Unavailability(Shown):
         table = [(request, p, nines(p), p * years / minutes) for request, p in rows]
         return pd.DataFrame(table, columns=["request", "unavailability", "nines", "downtime_min_per_year"])
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the availability of each kind of request, in nines.
 
         Parameters
@@ -87,7 +88,7 @@ class Thresholds(Shown):
         """One-line summary."""
         return f"Unavailability by read and write quorum size ({len(self.rows)} nodes)"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per threshold.
 
         The columns are the quorum sizes ``r`` and ``w``, and the probabilities ``read_unavailability``,
@@ -96,7 +97,7 @@ class Thresholds(Shown):
         columns = ["r", "w", "read_unavailability", "write_unavailability", "both_unavailability"]
         return pd.DataFrame(self.rows, columns=columns)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the unavailabilities against the read quorum size, on a logarithmic axis.
 
         Parameters

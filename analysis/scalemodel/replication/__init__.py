@@ -21,23 +21,19 @@ one before it. If you have a replica's whole response time, the latency of a quo
 '51.3% of the reads are stale at once, 0.3% after 50 ms'
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.type_checks import check_kinds
-
-if TYPE_CHECKING:
-    from .cassandra import LEVELS as LEVELS
-    from .cassandra import Cassandra as Cassandra
-    from .cassandra import Level as Level
-    from .cassandra import answers_needed as answers_needed
-    from .quorum_sizes import QuorumSizes as QuorumSizes
-    from .replicated import Replicated as Replicated
-    from .replicated import StalenessCurve as StalenessCurve
-    from .replication import DynamoDB as DynamoDB
-    from .replication import Replication as Replication
-    from .replication import ReplicationMixture as ReplicationMixture
-    from .simulation import Simulated as Simulated
-    from .store import Store as Store
-    from .table import replication_table as replication_table
+lazy from .cassandra import LEVELS as LEVELS
+lazy from .cassandra import Cassandra as Cassandra
+lazy from .cassandra import Level as Level
+lazy from .cassandra import answers_needed as answers_needed
+lazy from .quorum_sizes import QuorumSizes as QuorumSizes
+lazy from .replicated import Replicated as Replicated
+lazy from .replicated import StalenessCurve as StalenessCurve
+lazy from .replication import DynamoDB as DynamoDB
+lazy from .replication import Replication as Replication
+lazy from .replication import ReplicationMixture as ReplicationMixture
+lazy from .simulation import Simulated as Simulated
+lazy from .store import Store as Store
+lazy from .table import replication_table as replication_table
 
 check_kinds(__name__)

@@ -16,10 +16,10 @@ from functools import cached_property
 
 import numpy as np
 from numpy.polynomial import chebyshev
+lazy import scipy
 
 from .._base.array_cache import ArrayHolder, array_cache
 from .._base.arrays import Bools, Floats
-from .._base.lazy import scipy
 from .._base.same_time import SAME_TIME
 from ..latency import Latency
 from ..latency.base import same_as, same_time_groups

@@ -4,8 +4,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, NamedTuple
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.patches import Rectangle
+
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency import Constant, Latency
@@ -145,7 +148,7 @@ class QuorumSizes(Shown):
         """The recommended quorum sizes."""
         return f"Reads wait for {self.best.r} of {self.replicas} replicas, writes for {self.best.w}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per choice: those that meet both targets first, ordered by latency.
 
         Returns
@@ -170,7 +173,7 @@ class QuorumSizes(Shown):
             for sizes in ranked_choices
         )
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot a grid of the choices. Those that meet both targets are green, and the fastest is darkest.
 
         Parameters
@@ -178,8 +181,6 @@ class QuorumSizes(Shown):
         ax : matplotlib Axes, optional
             The axes to draw on. By default, the plot has a new figure.
         """
-        from matplotlib.patches import Rectangle
-
         ax = axes(ax)
         for sizes in self.all:
             meets_targets = self.keeps(sizes)

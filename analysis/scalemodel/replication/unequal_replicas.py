@@ -64,7 +64,7 @@ class Tally(NamedTuple):
     members: int
     has_last: bool
 
-    def steps(self, quorum: int, remaining: int) -> Iterator[tuple["Tally", int]]:
+    def steps(self, quorum: int, remaining: int) -> Iterator[tuple[Tally, int]]:
         """Yield each tally after one more replica from which the quorum can still follow, and the row of its event.
 
         Simultaneous events are ordered by the number of the replica.

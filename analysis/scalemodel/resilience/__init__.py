@@ -15,42 +15,38 @@ Not recovered 10 min after an outage of 10 s: the load is 15k calls/s and the ca
 Recovered 10 s after an outage of 10 s
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.type_checks import check_kinds
-
-if TYPE_CHECKING:
-    from .breaker_tuning import Tuning as Tuning
-    from .breaker_tuning import tune as tune
-    from .breakers import Consecutive as Consecutive
-    from .breakers import Hystrix as Hystrix
-    from .breakers import Resilience4j as Resilience4j
-    from .contention import Contended as Contended
-    from .contention import contended_writes as contended_writes
-    from .hedging_under_load import LearnedHedge as LearnedHedge
-    from .hedging_under_load import LoadedHedge as LoadedHedge
-    from .hedging_under_load import break_even_utilisation as break_even_utilisation
-    from .hedging_under_load import hedged_under_load as hedged_under_load
-    from .hedging_under_load import learned_hedge as learned_hedge
-    from .idempotency import Delivery as Delivery
-    from .idempotency import key_lifetime as key_lifetime
-    from .idempotency_store import IdempotencyStore as IdempotencyStore
-    from .metastability import MetastabilityMap as MetastabilityMap
-    from .metastability import critical_load as critical_load
-    from .metastability import metastability_map as metastability_map
-    from .policy import AdaptiveLimit as AdaptiveLimit
-    from .policy import CoDel as CoDel
-    from .policy import Policy as Policy
-    from .policy import Retries as Retries
-    from .policy import TokenBudget as TokenBudget
-    from .policy import WindowBudget as WindowBudget
-    from .policy import amplification as amplification
-    from .policy_comparison import PolicyComparison as PolicyComparison
-    from .policy_comparison import compare_policies as compare_policies
-    from .recorded_calls import replay as replay
-    from .recovery import Recovery as Recovery
-    from .recovery import simulate_outage as simulate_outage
-    from .resilience4j_settings import to_resilience4j as to_resilience4j
-    from .speculative_reads import SpeculativeReads as SpeculativeReads
+lazy from .breaker_tuning import Tuning as Tuning
+lazy from .breaker_tuning import tune as tune
+lazy from .breakers import Consecutive as Consecutive
+lazy from .breakers import Hystrix as Hystrix
+lazy from .breakers import Resilience4j as Resilience4j
+lazy from .contention import Contended as Contended
+lazy from .contention import contended_writes as contended_writes
+lazy from .hedging_under_load import LearnedHedge as LearnedHedge
+lazy from .hedging_under_load import LoadedHedge as LoadedHedge
+lazy from .hedging_under_load import break_even_utilisation as break_even_utilisation
+lazy from .hedging_under_load import hedged_under_load as hedged_under_load
+lazy from .hedging_under_load import learned_hedge as learned_hedge
+lazy from .idempotency import Delivery as Delivery
+lazy from .idempotency import key_lifetime as key_lifetime
+lazy from .idempotency_store import IdempotencyStore as IdempotencyStore
+lazy from .metastability import MetastabilityMap as MetastabilityMap
+lazy from .metastability import critical_load as critical_load
+lazy from .metastability import metastability_map as metastability_map
+lazy from .policy import AdaptiveLimit as AdaptiveLimit
+lazy from .policy import CoDel as CoDel
+lazy from .policy import Policy as Policy
+lazy from .policy import Retries as Retries
+lazy from .policy import TokenBudget as TokenBudget
+lazy from .policy import WindowBudget as WindowBudget
+lazy from .policy import amplification as amplification
+lazy from .policy_comparison import PolicyComparison as PolicyComparison
+lazy from .policy_comparison import compare_policies as compare_policies
+lazy from .recorded_calls import replay as replay
+lazy from .recovery import Recovery as Recovery
+lazy from .recovery import simulate_outage as simulate_outage
+lazy from .resilience4j_settings import to_resilience4j as to_resilience4j
+lazy from .speculative_reads import SpeculativeReads as SpeculativeReads
 
 check_kinds(__name__)

@@ -6,10 +6,11 @@ from itertools import product
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
-from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_time
 from ..errors import InputError, InputTypeError
 from ._kernels.breakers import CLOSED, OPEN
@@ -82,15 +83,15 @@ class Tuning(Shown):
         detection_time = format_time(round(float(self.undetected[best_index]), 3))
         return f"{best_text} opens {detection_time} into an outage and {openings_text}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row per breaker, the best first, with the settings in which they differ."""
         settings = pd.DataFrame({"breaker": type(breaker).__name__, **asdict(breaker)} for breaker in self.breakers)
-        varying_settings = [name for name in settings if settings[name].nunique(dropna=False) > 1]
+        varying_settings = [name for name in settings if settings[name].nunique(dropna=False) > 1]  # noqa: PD101
         outcomes = {"undetected": self.undetected, "false_openings": self.false_openings, "refused": self.refused}
         outcomes["wasted"] = self.wasted
         return settings[varying_settings].assign(**outcomes).iloc[self.ranks].reset_index(drop=True)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot each breaker's detection time against its false openings."""
         ax = axes(ax)
         best_index = self.ranks[0]
@@ -197,7 +198,7 @@ def _default_breakers() -> list[Resilience4j]:
 def _checked_outage(outage: Any) -> tuple[float, float]:
     try:
         start, end = outage
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise InputTypeError(
             f"an outage must be a pair of start and end in seconds (got {_check.quoted(outage)})"
         ) from None

@@ -4,8 +4,10 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share
 from ..errors import InputError
 from ..latency.base import Latency
@@ -40,11 +42,11 @@ class LearnedHedge(HedgesByDelay):
         """The latency after the last update, which is the fixed point if the delay has settled."""
         return self.laws[-1]
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row per update."""
         return super().to_frame().rename_axis("update").reset_index()
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the delay after each update."""
         ax = axes(ax)
         ax.plot(1e3 * self.delays, marker="o", markersize=3)
@@ -133,7 +135,7 @@ class LoadedHedge(Shown):
         after_text = format_share(self.loaded)
         return f"Hedging raises the utilisation from {before_text} to {after_text}"
 
-    def to_frame(self, percentiles: Sequence[float] = (0.5, 0.9, 0.99, 0.999)) -> "pd.DataFrame":
+    def to_frame(self, percentiles: Sequence[float] = (0.5, 0.9, 0.99, 0.999)) -> pd.DataFrame:
         """Return a row without hedging and one with it."""
         rows = ("no", self.utilisation, self.plain), ("yes", self.loaded, self.law)
         return pd.DataFrame(

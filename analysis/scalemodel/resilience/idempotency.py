@@ -3,8 +3,10 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from .._base import check as _check
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share
 
 
@@ -82,14 +84,14 @@ class Delivery(Shown):
         never_text = format_share(self.never)
         return f"With {self.retries} retries, {twice_text} of calls are duplicated and {never_text} are never executed"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per number of retries, from ten below the configured number up to it."""
         min_retries = max(0, self.retries - 10)
         calls = [replace(self, retries=retries) for retries in range(min_retries, self.retries + 1)]
         column_names = ("retries", "twice", "never", "unanswered", "attempts")
         return pd.DataFrame({name: getattr(call, name) for name in column_names} for call in calls)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the probabilities of duplicated and lost calls against the number of retries."""
         ax = axes(ax)
         table = self.to_frame()

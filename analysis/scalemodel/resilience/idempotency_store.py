@@ -52,7 +52,7 @@ class IdempotencyStore:
     place: Any = ":memory:"
     keep: float = 86400.0
     lease: float = 60.0
-    _keys: "SQLiteKeys | RedisKeys" = field(init=False, repr=False, compare=False)
+    _keys: SQLiteKeys | RedisKeys = field(init=False, repr=False, compare=False)
 
     def __post_init__(self) -> None:
         _check.duration_field(self, "keep", "the retention time of responses", may_be_zero=False)

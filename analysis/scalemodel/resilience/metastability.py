@@ -5,10 +5,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.colors import LogNorm
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import Axes, pd
 from .._base.progress import steps
 from ..display import PALETTE, Shown, axes, format_share, format_time
 from ..errors import InputError
@@ -66,7 +68,7 @@ class MetastabilityMap(Shown):
             return f"Recovers from an outage of {longest_text} at any load up to {format_share(self.loads[-1])}"
         return f"Recovers from an outage of {longest_text} up to a load of {format_share(self.stable_load)}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per range of loads with the same shortest unrecoverable outage."""
         stays_down = np.isinf(self.recovery)
         first_fatal_stall = np.where(stays_down.any(axis=1), stays_down.argmax(axis=1), len(self.stalls))
@@ -81,10 +83,8 @@ class MetastabilityMap(Shown):
         }
         return pd.DataFrame(columns | time_columns)
 
-    def plot(self, ax: "Axes | None" = None, load: float | None = None, stall: float | None = None) -> "Axes":
+    def plot(self, ax: Axes | None = None, load: float | None = None, stall: float | None = None) -> Axes:
         """Plot the recovery time, the region without recovery, the critical load, and your own load and outage."""
-        from matplotlib.colors import LogNorm
-
         ax = axes(ax)
         edges = [np.concatenate([x[:1], 0.5 * (x[1:] + x[:-1]), x[-1:]]) for x in (100 * self.loads, self.stalls)]
         ax.set_facecolor(PALETTE[3])

@@ -4,7 +4,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial
 
-from .._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ..display import PALETTE, Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike
@@ -66,7 +68,7 @@ class PolicyComparison(Shown):
             f"at a load of {load_text}"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row per policy."""
         return pd.DataFrame(
             {
@@ -78,7 +80,7 @@ class PolicyComparison(Shown):
             for name, recovery in self.recoveries.items()
         )
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the highest recoverable load for each policy, with the current load."""
         ax = axes(ax, height=1.2 + 0.4 * len(self.recoveries))
         names = list(self.recoveries)[::-1]
@@ -132,7 +134,7 @@ def compare_policies(
     return PolicyComparison({name: outage_at(rate, policy=policy) for name, policy in policies.items()}, highest_loads)
 
 
-def _highest_load(outage_at: "partial[Recovery]", capacity: float) -> float:
+def _highest_load(outage_at: partial[Recovery], capacity: float) -> float:
     """Return the highest load in whole percentage points from which a system recovers, or 0."""
     low, high = 0, 100
     while high - low > 1:

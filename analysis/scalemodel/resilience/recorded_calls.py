@@ -5,10 +5,10 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pandas as pd
 
 from .._base import check as _check
 from .._base.arrays import Bools, Floats
-from .._base.lazy import pd
 from ..errors import InputError, InputTypeError
 from ._kernels import breakers as kernels
 from .breakers import Breaker
@@ -18,7 +18,7 @@ MAX_TIME = 9e9
 """The latest time in seconds at which a float still resolves microseconds (the year 2255)."""
 
 
-def replay(calls: Any, breaker: Breaker, overlap: bool = False) -> "pd.DataFrame":
+def replay(calls: Any, breaker: Breaker, overlap: bool = False) -> pd.DataFrame:
     """Return the recorded calls with the breaker's decision for each.
 
     A rejected call is not made, so the breaker never sees its result. Without `overlap`, the breaker sees each result

@@ -6,10 +6,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency import Latency, Mixture, correlated, kth_of, slowest
@@ -154,7 +155,7 @@ class SpeculativeReads(Shown):
         delay = self.choice(self.best)[0]
         return f"Send a speculative read {f'after {format_time(delay)}' if delay else 'with every read'}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per choice: the delay, the resulting load and the read latency."""
         rows = []
         for after, (delay, latency) in self.choices.items():
@@ -179,7 +180,7 @@ class SpeculativeReads(Shown):
         is_faster = self.curves[self.best] < (1 - LATENCY_TOLERANCE) * self.curves[1.0]
         return float(np.max(np.array(CHART_UTILISATIONS)[is_faster], initial=0.0))
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the percentile against utilisation, with a line at `busy`."""
         ax = axes(ax)
         for after, seconds in self.curves.items():

@@ -10,23 +10,19 @@ A `System` has requests and the components that they call: sequentially, in para
 ('web', 'db')
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.lazy import import_on_use
-
-if TYPE_CHECKING:
-    from .agreement import CrossCheck as CrossCheck
-    from .agreement import cross_check as cross_check
-    from .agreement import situation_of as situation_of
-    from .components import Call as Call
-    from .components import Part as Part
-    from .components import Request as Request
-    from .components import System as System
-    from .components import Targets as Targets
-    from .outages import AfterOutage as AfterOutage
-    from .outages import after_outage as after_outage
-    from .simulated_tables import Outage as Outage
-    from .simulation import SimulatedSystem as SimulatedSystem
-    from .simulation import simulate as simulate
+lazy from .agreement import CrossCheck as CrossCheck
+lazy from .agreement import cross_check as cross_check
+lazy from .agreement import situation_of as situation_of
+lazy from .components import Call as Call
+lazy from .components import Part as Part
+lazy from .components import Request as Request
+lazy from .components import System as System
+lazy from .components import Targets as Targets
+lazy from .outages import AfterOutage as AfterOutage
+lazy from .outages import after_outage as after_outage
+lazy from .simulated_tables import Outage as Outage
+lazy from .simulation import SimulatedSystem as SimulatedSystem
+lazy from .simulation import simulate as simulate
 
 import_on_use(__name__)

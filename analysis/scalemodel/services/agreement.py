@@ -7,8 +7,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple
 
+lazy import pandas as pd
+
 from .._base import check as _check
-from .._base.lazy import pd
 from .._base.terminal import table_text
 from ..display import Shown, format_share, format_time
 from .components import Level, System
@@ -89,7 +90,7 @@ class CrossCheck(Shown):
             return f"{self.simulated.name}: {overload_clause}. Model and simulation {verdict}"
         return f"{self.simulated.name}: model and simulation {verdict}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each figure in base units, with the bounds of the simulation's 95% interval."""
         return pd.DataFrame(
             {"request": pair.subject, "measure": pair.measure, "simulated": pair.simulated}

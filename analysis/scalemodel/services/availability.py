@@ -31,14 +31,14 @@ class ComponentNeed(NamedTuple):
     probability: float
     keys: float = 1.0
 
-    def repeated(self, times: int) -> "ComponentNeed":
+    def repeated(self, times: int) -> ComponentNeed:
         """Return the need of some parallel calls, each of which has this need by itself."""
         if times == 1 or not self.probability:
             return self
         probability = -math.expm1(times * math.log1p(-self.probability)) if self.probability < 1 else 1.0
         return ComponentNeed(probability, self.keys * times * self.probability / probability)
 
-    def together_with(self, other: "ComponentNeed") -> "ComponentNeed":
+    def together_with(self, other: ComponentNeed) -> ComponentNeed:
         """Return the need of two calls that are decided independently. They may ask for the same keys."""
         probability = self.probability + (1 - self.probability) * other.probability
         return ComponentNeed(probability, max(self.keys, other.keys) if other.probability else self.keys)

@@ -70,7 +70,7 @@ class Pool:
     utilisation: float
 
     @classmethod
-    def of(cls, part: Part, nodes: int, rate: float, share: float = 1.0) -> "Pool | None":
+    def of(cls, part: Part, nodes: int, rate: float, share: float = 1.0) -> Pool | None:
         """Return the pool of a component that has a share of its queue; None if it has no queue or is overloaded."""
         work = part.latency.mean()
         if part.rules is not None or not work or not rate or not nodes or rate >= nodes * part.node_rate:

@@ -101,7 +101,7 @@ class ClosedResponseTimes(ResponseTimes):
         self._views: dict[int, ClosedResponseTimes] = {}
         self._full: dict[str, float] = {}
 
-    def seen_by(self, kind: int) -> "ClosedResponseTimes":
+    def seen_by(self, kind: int) -> ClosedResponseTimes:
         """Return the distributions as one request type sees them."""
         if kind not in self._views:
             self._views[kind] = ClosedResponseTimes(self._callers, self._mean_times, kind, *self._arguments)

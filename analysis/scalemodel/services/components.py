@@ -7,7 +7,7 @@ import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Literal, NamedTuple, Protocol, TypeVar, get_args, runtime_checkable
+from typing import Literal, NamedTuple, Protocol, get_args, runtime_checkable
 
 from .._base import check as _check
 from .._base.mapping import FrozenMapping
@@ -175,10 +175,10 @@ class Rules(Protocol):
     def down(self, zones: int, node: float, write: bool) -> float:
         """Return the probability that a read or write fails, given failed zones and the unavailability of a node."""
 
-    def with_nodes(self, nodes: int) -> "Rules":
+    def with_nodes(self, nodes: int) -> Rules:
         """Return the store with another number of nodes."""
 
-    def faster(self, times: float) -> "Rules":
+    def faster(self, times: float) -> Rules:
         """Return the store with `times` the capacity per node; unchanged if a provider sets the capacity."""
 
 
@@ -401,13 +401,13 @@ class Part:
             return math.ceil(nodes / self.step) * self.step
         return self.nodes + math.ceil((nodes - self.nodes) / self.step) * self.step
 
-    def with_nodes(self, nodes: int) -> "Part":
+    def with_nodes(self, nodes: int) -> Part:
         """Return the component with another number of nodes."""
         rules = None if self.rules is None or nodes == self.nodes else self.rules.with_nodes(nodes)
         partitions = nodes if self.counted == "shards" else self.partitions  # each shard is a partition
         return replace(self, nodes=nodes, rules=rules or self.rules, partitions=partitions)
 
-    def routed(self, routing: Routing) -> "Part":
+    def routed(self, routing: Routing) -> Part:
         """Return the component with another routing."""
         return replace(self, routing=routing)
 
@@ -625,16 +625,13 @@ class System:
                 self._visit(callee, (*path, name), depths)
             depths[name] = 1 + max((depths[callee] for callee in callees), default=0)
 
-    def with_nodes(self, nodes: Mapping[str, int]) -> "System":
+    def with_nodes(self, nodes: Mapping[str, int]) -> System:
         """Return the system with other numbers of nodes, by component."""
         resized_parts = {name: part.with_nodes(nodes.get(name, part.nodes)) for name, part in self.parts.items()}
         return replace(self, parts=resized_parts)
 
 
-Caller = TypeVar("Caller", Request, Part)
-
-
-def _pooled(caller: Caller, owner: Part) -> Caller:
+def _pooled[Caller: (Request, Part)](caller: Caller, owner: Part) -> Caller:
     """Return a request or a component whose calls name the owner of their pool."""
     steps = tuple(
         tuple(replace(call, caller=owner.name if call.to in owner.pools else "") for call in step)

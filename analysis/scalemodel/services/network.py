@@ -75,7 +75,7 @@ class Network:
         return {request.name: request for request in self.system.requests}
 
     @cached_property
-    def for_messages(self) -> "Network | None":
+    def for_messages(self) -> Network | None:
         """The network in which lags are measured, if a consumer in several regions also gets direct calls.
 
         A direct call waits in its own region, but a message takes a free worker in any.

@@ -63,8 +63,8 @@ class ResponseTime:
     step: float
     ended: Floats
     failed: float
-    _start: "ResponseTime | None" = None
-    _others: "tuple[ResponseTime, ...]" = ()
+    _start: ResponseTime | None = None
+    _others: tuple[ResponseTime, ...] = ()
 
     @property
     def served(self) -> float:
@@ -135,7 +135,7 @@ class NetworkState:
         return max(self.utilisation(name), self.held(name), *pool_shares)
 
     @cached_property
-    def after_outage(self) -> "NetworkState":
+    def after_outage(self) -> NetworkState:
         """The state that the network reaches after all calls with a timeout have failed."""
         return NetworkState(self.network, self.load, self.cold, after_outage=True)
 
@@ -207,7 +207,7 @@ class NetworkState:
         return share * self.arrivals[source].rate
 
     @cached_property
-    def for_messages(self) -> "NetworkState | None":
+    def for_messages(self) -> NetworkState | None:
         """The state of the network in which lags are measured, if that is another one."""
         if (network := self.network.for_messages) is None:
             return None
@@ -334,7 +334,7 @@ class NetworkState:
         start = self._on_grid(outcome_of, width_exponent - 2).response
         return replace(response, _start=self._with_start(start, outcome_of, width_exponent - 2))
 
-    def _on_grid(self, outcome_of: Callable[[ResponseTimes], Outcome], width_exponent: int) -> "_OnGrid":
+    def _on_grid(self, outcome_of: Callable[[ResponseTimes], Outcome], width_exponent: int) -> _OnGrid:
         model = self._grid(width_exponent)
         return _OnGrid(outcome_of(model), model.width)
 

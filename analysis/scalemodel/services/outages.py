@@ -6,9 +6,9 @@ from concurrent.futures import Executor
 from dataclasses import dataclass
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base import check as _check
-from .._base.lazy import pd
 from ..capacity.simulated import Simulated
 from ..display import Shown, format_time
 from ..errors import InputError
@@ -77,7 +77,7 @@ class AfterOutage(Shown):
         seconds_after = next(iter(results.values())).duration - sum(self.outage[1:])
         return f"{outage_clause}: {slowest} has not recovered {format_time(seconds_after)} later."
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each request and queue, with its recovery time and its highest median."""
         rows = []
         for name, result in {**self.simulated.requests, **self.simulated.lags}.items():

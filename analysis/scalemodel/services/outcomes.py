@@ -25,16 +25,16 @@ class Outcome:
     served: Transform
     failed: Transform | None = None
 
-    def then(self, other: Self) -> "Outcome":
+    def then(self, other: Self) -> Outcome:
         """Return the outcome of two sequential calls; the second is made only if the first succeeds."""
         second_fails = None if other.failed is None else self.served * other.failed
         return Outcome(self.served * other.served, _sum(self.failed, second_fails))
 
-    def delayed_by(self, wait: Transform) -> "Outcome":
+    def delayed_by(self, wait: Transform) -> Outcome:
         """Return the outcome of the call after a wait."""
         return Outcome(wait * self.served, None if self.failed is None else wait * self.failed)
 
-    def with_probability(self, share: float) -> "Outcome":
+    def with_probability(self, share: float) -> Outcome:
         """Return the outcome if only a share of the requests makes the call."""
         if share == 1:
             return self
@@ -45,7 +45,7 @@ class Outcome:
         """The transform of the latency of all calls, successful or not."""
         return self.served if self.failed is None else self.served + self.failed
 
-    def with_timeout(self, timeout: float, step: float) -> "Outcome":
+    def with_timeout(self, timeout: float, step: float) -> Outcome:
         """Return the outcome for a caller that gives up after `timeout` seconds."""
         cell = timeout / step
         if cell >= CELLS - 1:
@@ -59,7 +59,7 @@ class Outcome:
         failed[index + 1] += timed_out * fraction
         return Outcome(transform(served), transform(failed))
 
-    def with_retries(self, attempts: int) -> "Outcome":
+    def with_retries(self, attempts: int) -> Outcome:
         """Return the outcome of up to `attempts` calls, each made after the previous one has failed."""
         if attempts == 1 or self.failed is None:
             return self

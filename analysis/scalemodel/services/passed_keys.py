@@ -41,7 +41,7 @@ class _Route(NamedTuple):
     caches: tuple[str, ...] = ()
     straight: int = 0
 
-    def after(self, caller: Part, call: Call) -> "_Route":
+    def after(self, caller: Part, call: Call) -> _Route:
         """Return the route of a call that a component makes. A page's key is not that of the rows which it needs."""
         if not _is_cache(caller):
             return _Route(self.caches)

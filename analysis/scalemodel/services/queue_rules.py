@@ -146,11 +146,11 @@ class QueueRules:
             return 0.0
         return self.clusters * cluster.replicas * cluster.disk / cluster.busiest_share
 
-    def with_nodes(self, nodes: int) -> "QueueRules":
+    def with_nodes(self, nodes: int) -> QueueRules:
         """Return the queue with another number of nodes or shards."""
         return replace(self, queue=self.queue.with_number(nodes))
 
-    def faster(self, times: float) -> "QueueRules":
+    def faster(self, times: float) -> QueueRules:
         """Return the queue unchanged, because its nodes have several limits instead of one capacity."""
         return self
 

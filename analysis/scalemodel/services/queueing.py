@@ -9,10 +9,10 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 import numpy as np
+lazy import scipy
 
 from .._base.array_cache import array_cache
 from .._base.arrays import Floats
-from .._base.lazy import scipy
 from .grid import NO_DELAY, ServiceTime, Transform, residuals, sums
 
 MAX_STATES = 200_000
@@ -79,7 +79,7 @@ class WorkerQueue:
     mean_visits: float = 1.0
     spacing: tuple[float, float] | None = None
 
-    def scaled(self, factor: float) -> "WorkerQueue":
+    def scaled(self, factor: float) -> WorkerQueue:
         """Return the queue with `factor` times the mean wait, to account for arrivals that are not Poisson.
 
         The queue length stays geometric, as it does for a renewal process (GI/M/c).

@@ -9,10 +9,10 @@ from itertools import tee
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
 
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import pd
 from ..capacity.arrivals import Source
 from ..capacity.simulated import Interval, Simulated
 from ..capacity.simulated_run import simulated
@@ -59,7 +59,7 @@ class SimulatedSystem(Shown):
     _answered: int = 0
 
     @cached_property
-    def components(self) -> "pd.DataFrame":
+    def components(self) -> pd.DataFrame:
         """A row per component. It is built on use, so that a verdict need not import pandas."""
         return pd.DataFrame(self._columns)
 
@@ -96,7 +96,7 @@ class SimulatedSystem(Shown):
             f"busiest component {utilisations.idxmax()} at {format_share(utilisations.max())}"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each request and queue: percentiles with the bounds of their intervals, the share served."""
         rows = []
         for name, result in {**self.requests, **self.lags}.items():

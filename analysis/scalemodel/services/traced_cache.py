@@ -1,7 +1,7 @@
 """The replay of a cache's trace, on those of its requests that reach the cache."""
 
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import Literal, NamedTuple
 
 import numpy as np
 
@@ -9,10 +9,13 @@ from .. import streams
 from .._base.array_cache import array_cache
 from .._base.arrays import Bools, Floats
 from .key_skew import KeySkew
+lazy from ..cache.policies import find_policy
+lazy from ..cache.replay import MAX_CACHE_SIZE, simulate, smallest_object
+lazy from ..cache.traced_hits import as_stored
+lazy from ..workload import Trace
+lazy from ..workload.traced import Recording
 
-if TYPE_CHECKING:
-    from ..workload import Trace
-    from ..workload.traced import Recording
+type LazyRecording = Recording  # in a field, the name itself would be imported at once
 
 
 class Feed(NamedTuple):
@@ -22,7 +25,7 @@ class Feed(NamedTuple):
     """
 
     share: float
-    cache: "TracedCache | None" = None
+    cache: TracedCache | None = None
     warm_share: float = 1.0
 
 
@@ -54,7 +57,7 @@ class TracedCache:
         The result of the replay, once it is known.
     """
 
-    recording: "Recording"
+    recording: LazyRecording
     size: float
     by: Literal["objects", "bytes"] = "objects"
     policy: str = "lru"
@@ -62,11 +65,11 @@ class TracedCache:
     feeds: tuple[Feed, ...] = (Feed(1.0),)
     hit_ratio: float | None = field(default=None, compare=False)
 
-    def has_requests_of(self, recording: "Recording") -> bool:
+    def has_requests_of(self, recording: Recording) -> bool:
         """Return whether a recording has the same requests as the trace of this cache."""
         return recording is self.recording or _have_same_requests(recording, self.recording)
 
-    def with_copies(self, copies: int) -> "TracedCache":
+    def with_copies(self, copies: int) -> TracedCache:
         """Return the cache with another number of copies, each of which brings its own memory."""
         return replace(self, size=self.size * copies / self.copies, copies=copies)
 
@@ -82,14 +85,12 @@ class TracedCache:
 
 
 @array_cache(maxsize=16)
-def _have_same_requests(first: "Recording", second: "Recording") -> bool:
+def _have_same_requests(first: Recording, second: Recording) -> bool:
     return np.array_equal(first.trace.ids, second.trace.ids)
 
 
 @array_cache(maxsize=256)
 def _replay(cache: TracedCache) -> Replay:
-    from ..cache.traced_hits import as_stored  # imported on use: most plans have no trace
-
     recording = cache.recording
     trace = recording.trace._with_columns(operations=None)  # a plan has its own warnings
     if cache.by == "bytes":
@@ -132,11 +133,8 @@ def _arriving(feeds: tuple[Feed, ...], requests: int, random: np.random.Generato
     return random.random(requests, np.float32) * weights.max() < weights
 
 
-def _hits(trace: "Trace", cache: TracedCache) -> Bools:
+def _hits(trace: Trace, cache: TracedCache) -> Bools:
     """Return which requests hit one copy of a cache."""
-    from ..cache.policies import find_policy
-    from ..cache.replay import MAX_CACHE_SIZE, simulate, smallest_object
-
     if trace._can_hit is not None and not trace._can_hit.any():
         return np.zeros(trace.requests, bool)
     eviction, options = find_policy(cache.policy)

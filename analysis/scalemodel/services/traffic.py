@@ -147,7 +147,7 @@ class Way(NamedTuple):
     region: int = 0
 
     @classmethod
-    def of(cls, system: System, call: Call) -> "Way":
+    def of(cls, system: System, call: Call) -> Way:
         """Return the way of a call. Writes differ from reads only at a store with its own rules."""
         return cls(call.to, call._trip, call.write and system.parts[call.to].rules is not None, call._region)
 

@@ -76,7 +76,7 @@ class _Calls(NamedTuple):
     awaited: Floats
     max_awaited: Floats
 
-    def thinned(self, share: float) -> "_Calls":
+    def thinned(self, share: float) -> _Calls:
         """Return a random share of these calls."""
         return _Calls(share * self.rates, share * self.awaited, self.max_awaited)
 

@@ -6,7 +6,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import numpy as np
 
@@ -31,8 +31,6 @@ SIMULATED_TOKENS = 2**15
 
 MAX_NAMED_NODES = 5
 """The maximum number of nodes that a note lists by name."""
-
-_Record = TypeVar("_Record")
 
 
 class Member(NamedTuple):
@@ -91,19 +89,19 @@ class Listing:
         """Whether the listing has slots or tokens, whose replicas are tied to the listed zones."""
         return bool(self.held or self._has_shares or self.tokens_per_node)
 
-    def _in_zones(self, count: int) -> "Listing":
+    def _in_zones(self, count: int) -> Listing:
         """Return the listing with the nodes of each region spread evenly over some zones."""
         members = (member._replace(zone=str(i % count + 1)) for i, member in enumerate(self.members))
         return sorted_by_place(replace(self, members=tuple(members)))
 
-    def _with_num_tokens(self, count: int | None) -> "Listing":
+    def _with_num_tokens(self, count: int | None) -> Listing:
         """Return the listing without its ranges, if a plan gives the same nodes another number of tokens."""
         if count is None or self._num_tokens in (0, count) or not self._has_shares:
             return self
         note = f"The listed ring has {self._num_tokens:,} tokens per node. With {count:,}, the plan has a new ring."
         return Listing(self.members, notes=(*self.notes, note))
 
-    def _with_replicas(self, replicas: int | str | Mapping[str, int]) -> "Listing":
+    def _with_replicas(self, replicas: int | str | Mapping[str, int]) -> Listing:
         """Return the listing without its slots, if a plan states other replicas: a total, "nodes", or by region."""
         if not self.slots:
             return self
@@ -177,11 +175,11 @@ class Listing:
             tokens.setdefault(self.members[span.members[0]].name, []).append(span.end)
         return tokens
 
-    def within(self, region: str) -> "Listing":
+    def within(self, region: str) -> Listing:
         """Return the nodes of one region."""
         return self._select([i for i, member in enumerate(self.members) if member.region == region])
 
-    def _select(self, member_indices: Sequence[int]) -> "Listing":
+    def _select(self, member_indices: Sequence[int]) -> Listing:
         """Return the listing of some members, in the given order."""
         new_index_of = {old: new for new, old in enumerate(member_indices)}
         token_ranges = (
@@ -197,7 +195,7 @@ class Listing:
             _loads=tuple(self._loads[i] for i in member_indices if self._loads),
         )
 
-    def completed(self, places: "Listing") -> "Listing":
+    def completed(self, places: Listing) -> Listing:
         """Return the listing with zones and regions taken from another listing, matched by node name or host."""
         place_by_name = {member.name: member for member in places.members}
         members = []
@@ -307,10 +305,10 @@ def sorted_by_place(listing: Listing, regions: Sequence[str] = ()) -> Listing:
     )
 
 
-def deduplicate(records: Sequence[tuple[str, _Record]]) -> list[_Record]:
+def deduplicate[Record](records: Sequence[tuple[str, Record]]) -> list[Record]:
     """Return the records of a listing that may have been pasted several times; refuse any other repeated name."""
     count_by_name = Counter(name for name, _ in records)
-    record_by_name: dict[str, _Record] = {}
+    record_by_name: dict[str, Record] = {}
     paste_count = min(count_by_name.values(), default=0)
     for name, record in records:
         if record_by_name.setdefault(name, record) != record or count_by_name[name] > paste_count:

@@ -125,7 +125,7 @@ class Store:
     ignored: tuple[str, ...] = ()
     caveat: str = ""
     price_caveat: str = ""
-    base: "Store | None" = None
+    base: Store | None = None
     machine_classes: MachineClasses | None = None
     min_machine: MinMachine | None = None
     exporters: tuple[Exporter, ...] = field(default=(), repr=False)
@@ -180,7 +180,7 @@ class Store:
         """Return the engine that a text such as "ElastiCache for Valkey" names; empty for the usual engine."""
         return next((engine for engine in self.engines if engine in text.lower()), "")
 
-    def product(self, name: str, title: str, *rules: Rule, **fields: Any) -> "Store":
+    def product(self, name: str, title: str, *rules: Rule, **fields: Any) -> Store:
         """Return a product that differs from this store in some rules and fields.
 
         The product does not inherit the aliases, the terms, the connection limits or the list in `manages`.

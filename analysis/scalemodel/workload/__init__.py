@@ -14,33 +14,29 @@
 (45000.0, 10000000000.0)
 """
 
-from typing import TYPE_CHECKING
-
 from .._base.type_checks import check_kinds
-
-if TYPE_CHECKING:
-    from .load import ConstantLoad as ConstantLoad
-    from .load import Load as Load
-    from .load import ScaledLoad as ScaledLoad
-    from .load import SumLoad as SumLoad
-    from .load_shapes import DiurnalLoad as DiurnalLoad
-    from .load_shapes import EmpiricalLoad as EmpiricalLoad
-    from .load_shapes import SpikeLoad as SpikeLoad
-    from .model import Workload as Workload
-    from .popularity import Empirical as Empirical
-    from .popularity import Groups as Groups
-    from .popularity import HotSet as HotSet
-    from .popularity import Popularity as Popularity
-    from .popularity import Uniform as Uniform
-    from .popularity import Zipf as Zipf
-    from .sizes import ConstantSize as ConstantSize
-    from .sizes import EmpiricalSize as EmpiricalSize
-    from .sizes import LogNormalSize as LogNormalSize
-    from .sizes import ObjectSize as ObjectSize
-    from .streaming import count_keys as count_keys
-    from .synthetic import irm_trace as irm_trace
-    from .synthetic import synthetic_trace as synthetic_trace
-    from .trace import Trace as Trace
-    from .trace import TraceDescription as TraceDescription
+lazy from .load import ConstantLoad as ConstantLoad
+lazy from .load import Load as Load
+lazy from .load import ScaledLoad as ScaledLoad
+lazy from .load import SumLoad as SumLoad
+lazy from .load_shapes import DiurnalLoad as DiurnalLoad
+lazy from .load_shapes import EmpiricalLoad as EmpiricalLoad
+lazy from .load_shapes import SpikeLoad as SpikeLoad
+lazy from .model import Workload as Workload
+lazy from .popularity import Empirical as Empirical
+lazy from .popularity import Groups as Groups
+lazy from .popularity import HotSet as HotSet
+lazy from .popularity import Popularity as Popularity
+lazy from .popularity import Uniform as Uniform
+lazy from .popularity import Zipf as Zipf
+lazy from .sizes import ConstantSize as ConstantSize
+lazy from .sizes import EmpiricalSize as EmpiricalSize
+lazy from .sizes import LogNormalSize as LogNormalSize
+lazy from .sizes import ObjectSize as ObjectSize
+lazy from .streaming import count_keys as count_keys
+lazy from .synthetic import irm_trace as irm_trace
+lazy from .synthetic import synthetic_trace as synthetic_trace
+lazy from .trace import Trace as Trace
+lazy from .trace import TraceDescription as TraceDescription
 
 check_kinds(__name__)

@@ -4,8 +4,10 @@ from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
-from .._base.lazy import pa, pc, pd
 from . import logs
 from .columns import Columns
 from .field_lines import FieldTable

@@ -6,10 +6,10 @@ from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pyarrow.compute as pc
 
 from .._base.arrays import Floats
 from .._base.check import array_of, one_of, seconds, truths
-from .._base.lazy import pc
 from .._base.mapping import without_none
 from .._io.encoding import NotUtf8
 from ..errors import InputError, InputTypeError
@@ -65,7 +65,7 @@ class Columns(NamedTuple):
     origin: Origin = Origin()
 
     @classmethod
-    def joined(cls, blocks: Sequence["Columns"]) -> "Columns":
+    def joined(cls, blocks: Sequence[Columns]) -> Columns:
         """Join blocks of numpy arrays. A column that some block lacks is left out."""
         parts = {name: [getattr(block, name) for block in blocks] for name in ROW_FIELDS}
         columns: dict[str, Any] = {
@@ -77,11 +77,11 @@ class Columns(NamedTuple):
         """Return the columns that the block has."""
         return without_none({name: getattr(self, name) for name in ROW_FIELDS})
 
-    def take(self, rows: Any) -> "Columns":
+    def take(self, rows: Any) -> Columns:
         """Return some of the requests."""
         return self._replace(**{name: column[rows] for name, column in self.by_name().items()})
 
-    def with_verbs(self, verbs: Any, known_prefixes: set[str] | None = None) -> "Columns":
+    def with_verbs(self, verbs: Any, known_prefixes: set[str] | None = None) -> Columns:
         """Add the operations, which are Arrow strings. A missing one reads."""
         labels = verbs.unique().drop_null()
         codes = np.asarray(pc.index_in(verbs, labels).fill_null(-1))
@@ -94,7 +94,7 @@ class Columns(NamedTuple):
             ignored=self.ignored | ignored_among(commands),
         )
 
-    def counting(self, count: str) -> "Columns":
+    def counting(self, count: str) -> Columns:
         """Prepare the operations for `is_cache_log`, which then follows a `count` other than "auto"."""
         one_of(count, "count", ("auto", "reads", "requests"))
         operations = self.operations

@@ -5,9 +5,11 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.keys import COUNT_COLUMN_NAMES
-from .._base.lazy import pa, pc, pd
 from .._io.encoding import check_decoded
 from .._tables import Table, plain
 from ..errors import InputError

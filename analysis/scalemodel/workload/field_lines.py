@@ -6,9 +6,10 @@ from itertools import chain
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.check import quoted
-from .._base.lazy import pa, pc
 from .._tables.rows import W3C_DIRECTIVE
 from ..errors import InputError
 from .columns import Columns

@@ -9,8 +9,9 @@ from collections.abc import Sequence
 from itertools import islice
 from typing import Any
 
+lazy import pyarrow.compute as pc
+
 from .._base.check import quoted
-from .._base.lazy import pc
 from ..errors import InputError
 
 STABLE_FIELDS_ADVICE = "log it before the user agent and other texts of several words, or write JSON lines or tabs"

@@ -65,7 +65,7 @@ class SortedRun(NamedTuple):
     end: float = 0.0
     longest_pause: float = 0.0
 
-    def take(self, rows: Ints | None) -> "SortedRun":
+    def take(self, rows: Ints | None) -> SortedRun:
         """Return some rows of a whole run with their moments. None stands for all rows."""
         columns = self.columns if rows is None else {name: values[rows] for name, values in self.columns.items()}
         if "times" in columns:
@@ -167,7 +167,7 @@ class FileReader(NamedTuple):
                     file.ignored = file.ignored.union(*(block.ignored for block in group))
                     yield file, run if for_sampling else run.take(None)
 
-    def _checked_blocks(self, path: Path) -> Generator[Columns, None, None]:
+    def _checked_blocks(self, path: Path) -> Generator[Columns]:
         """Yield blocks with the checks of `Trace`. Beside `keys_only`, a missing time or size is no fault."""
         ordering_times = OrderingTimes()
         start = 0

@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
 
 from .._base.arrays import Words
 from .._base.check import is_column, must_be
 from .._base.keys import are_uuids, key_column
-from .._base.lazy import pa
 from .._io.compressed import Decompressed
 from .._io.file_lists import matching_files
 from .._tables import plain
@@ -148,7 +148,7 @@ def _is_empty(path: Path) -> bool:
     try:
         with Decompressed(path) as file:
             return bool(_IDLE_LOG.fullmatch(file.read(MAX_IDLE_LOG_BYTES + 1)))
-    except (InputError, OSError):  # the reader reports the damage
+    except InputError, OSError:  # the reader reports the damage
         return False
 
 

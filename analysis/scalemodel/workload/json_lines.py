@@ -12,10 +12,11 @@ from itertools import chain, islice
 from typing import Any, NamedTuple
 
 import numpy as np
+lazy import pyarrow as pa
+lazy from pyarrow import json as arrow
 
 from .._base.arrays import Bools, Ints
 from .._base.check import quoted
-from .._base.lazy import pa
 from .._tables.rows import positions_of
 from ..errors import InputError
 from .columns import Columns
@@ -59,7 +60,7 @@ class _Block(NamedTuple):
                 yield number, line
             start = end
 
-    def split(self, is_chosen: Bools) -> tuple["_Block", list[tuple[int, bytes]]]:
+    def split(self, is_chosen: Bools) -> tuple[_Block, list[tuple[int, bytes]]]:
         """Return a block of the lines that are not chosen, and the chosen lines with their numbers."""
         starts = np.append(0, self.ends[:-1])
         indices = np.flatnonzero(is_chosen)
@@ -294,8 +295,6 @@ def _struct_of(type_by_path: dict[FieldPath, Any]) -> Any:
 
 def _arrow_table(block: _Block, struct: Any) -> Any:
     """Return the fields of a block, or None unless Arrow finds one object of their types in each line."""
-    from pyarrow import json as arrow
-
     codes = np.frombuffer(block.data, np.uint8)
     if (codes[np.append(0, block.ends[:-1])] != ord("{")).any():  # Arrow would take a `null` for a row
         lines = [line for _, line in block.lines()]

@@ -162,15 +162,15 @@ class Load(ABC):
             chunk += 1
         return np.concatenate(accepted_times)
 
-    def __add__(self, other: "Load") -> "SumLoad":
+    def __add__(self, other: Load) -> SumLoad:
         return SumLoad((self, other)) if isinstance(other, Load) else NotImplemented
 
-    def __mul__(self, factor: float) -> "ScaledLoad":
+    def __mul__(self, factor: float) -> ScaledLoad:
         return ScaledLoad(self, factor) if isinstance(factor, Real) else NotImplemented
 
     __rmul__ = __mul__
 
-    def grown(self, growth: float, years: float) -> "ScaledLoad":
+    def grown(self, growth: float, years: float) -> ScaledLoad:
         """Return the load after `years` years of compound growth. A `growth` of 0.4 means 40% per year.
 
         Examples

@@ -6,11 +6,11 @@ from typing import Literal
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import scipy
 
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.labels import in_order_of
-from .._base.lazy import scipy
 from ..errors import InputError
 from ..units import days, hours
 from .load import Load, as_load, check_period, moment
@@ -180,7 +180,7 @@ class SpikeLoad(Load):
     @classmethod
     def to_peak(
         cls, base: Load | float, peak_to_mean: float, at: float, duration: float, period: float = 1 * days
-    ) -> "SpikeLoad":
+    ) -> SpikeLoad:
         """Return the spike whose highest rate is `peak_to_mean` times the mean of the base."""
         unscaled = cls(base, at, duration, 1.0, period)
         highest_rate = unscaled._base._highest_rate(

@@ -4,8 +4,9 @@ import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
+lazy import pandas as pd
+
 from .._base import check as _check
-from .._base.lazy import pd
 from .._base.mapping import FrozenMapping
 from ..display import Shown
 from ..errors import InputError
@@ -160,7 +161,7 @@ class Workload(Shown):
         """Years until each one-time event."""
         return self.once if isinstance(self.once, Mapping) else dict.fromkeys(self.once, self.ahead)
 
-    def at_event(self, name: str) -> "Workload":
+    def at_event(self, name: str) -> Workload:
         """Return this workload with the number of objects at an event. The number grows only for one-time events.
 
         Parameters
@@ -188,7 +189,7 @@ class Workload(Shown):
         """Mean bytes per second transferred by reads and writes together."""
         return self.load.mean() * self.mean_object_size
 
-    def at_peak(self) -> "Workload":
+    def at_peak(self) -> Workload:
         """Return this workload at a constant rate equal to its peak, the rate that a cluster is sized for.
 
         Returns
@@ -203,7 +204,7 @@ class Workload(Shown):
         """One-line summary."""
         return f"Workload: {self.load.mean():.6g} requests/s, {100 * self.read_fraction:.3g}% reads"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the properties of the workload as a table of quantity, value and unit.
 
         The columns are ``quantity``, ``value`` and ``unit``. The example of `Workload` shows all rows. Those on objects

@@ -59,7 +59,7 @@ class Origin(NamedTuple):
         """Return the fields of a role, such as "key". There are none if it was not read."""
         return next((other.fields for other in self.roles if other.name == role), ())
 
-    def with_roles(self, *roles: Role) -> "Origin":
+    def with_roles(self, *roles: Role) -> Origin:
         """Return the record with other fields for some roles."""
         role_by_name = {role.name: role for role in (*self.roles, *roles)}
         return self._replace(roles=tuple(role_by_name.values()))

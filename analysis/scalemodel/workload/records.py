@@ -8,8 +8,8 @@ from itertools import compress, zip_longest
 from typing import Any
 
 import numpy as np
+lazy import pyarrow as pa
 
-from .._base.lazy import pa
 from .._tables.dates import form_of, is_date
 from .._tables.layout import is_empty
 from .operations import DELETES, effect_of, side_of
@@ -44,7 +44,7 @@ class Records:
         return self._rows
 
     @classmethod
-    def numbered(cls, rows: Sequence[Sequence[str]]) -> "Records":
+    def numbered(cls, rows: Sequence[Sequence[str]]) -> Records:
         """Return rows whose fields are known by their numbers."""
         width = max(map(len, rows), default=0)
         return cls([str(number) for number in range(1, width + 1)], rows, has_header=False)

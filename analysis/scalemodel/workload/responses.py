@@ -10,9 +10,10 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.arrays import Ints
-from .._base.lazy import pa, pc
 from .._tables.layout import is_empty
 from ..errors import InputError
 from .origin import Origin, shown

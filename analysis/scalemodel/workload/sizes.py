@@ -8,12 +8,13 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
+lazy import pandas as pd
+lazy import scipy
 
 from .. import streams
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.labels import COUNT_NAMES, check_samples, in_order_of
-from .._base.lazy import pd, scipy
 from ..errors import InputError
 from ._kernels.popularity import cumulative
 

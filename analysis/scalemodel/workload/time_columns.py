@@ -19,10 +19,12 @@ from contextlib import suppress
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy import pyarrow as pa
+lazy import pyarrow.compute as pc
 
 from .._base.arrays import Floats
 from .._base.check import NeedsOption, floats, quoted, seconds, warn
-from .._base.lazy import pa, pc, pd
 from .._io.encoding import check_decoded
 from .._tables import dates as date_formats
 from .._tables import plain
@@ -195,7 +197,7 @@ class TimeColumns:
     def _arrow_times(self, column: Any) -> Floats:
         try:
             return self._seconds_of(self.named, column)
-        except (pa.ArrowException, OverflowError):
+        except pa.ArrowException, OverflowError:
             texts = column.cast(pa.string())
             others = texts.filter(pc.invert(pc.match_substring_regex(texts, r"^\d+(\.\d+)?$")))
             example = (others if len(others) else texts)[0].as_py()
@@ -356,24 +358,24 @@ def _continues_over_days(times: Floats, midnights: Floats) -> bool:
     return bool(np.ptp(midnights)) and is_in_order(times[np.lexsort((times, midnights))])
 
 
-def _depends_on_key(times: Floats, keys: "pd.Series") -> bool:
+def _depends_on_key(times: Floats, keys: pd.Series) -> bool:
     """Return whether most keys that recur have only one value."""
     by_key = pd.Series(times).groupby(keys, sort=False)
     return bool((by_key.nunique()[by_key.size() > 1] == 1).mean() > 0.5)
 
 
-def _are_sorted(keys: "pd.Series") -> bool:
+def _are_sorted(keys: pd.Series) -> bool:
     readings = (keys, pd.to_numeric(keys, errors="coerce"))
     return any(values.is_monotonic_increasing or values.is_monotonic_decreasing for values in readings)
 
 
-def _may_be_arrivals(name: Any, times: Floats, keys: "pd.Series") -> bool:
+def _may_be_arrivals(name: Any, times: Floats, keys: pd.Series) -> bool:
     """Return whether times belong to the requests, rather than to objects or users."""
     has_evidence = _names_arrivals(name) or runs_like_a_clock(times) or _are_sorted(keys)
     return bool(has_evidence) and not _depends_on_key(times, keys)
 
 
-def _is_duration(name: Any, times: Floats, keys: "pd.Series") -> bool:
+def _is_duration(name: Any, times: Floats, keys: pd.Series) -> bool:
     """Return whether numbers are response times, rather than the clock of a shuffled log. Warn if that is a guess."""
     if len(times) < MIN_ROWS_TO_DOUBT or is_in_order(times) or runs_like_a_clock(times) or _are_sorted(keys):
         return False
@@ -388,6 +390,6 @@ def _is_duration(name: Any, times: Floats, keys: "pd.Series") -> bool:
     return False
 
 
-def _median_gap(keys: "pd.Series") -> float:
+def _median_gap(keys: pd.Series) -> float:
     """Return the typical number of rows between two requests for a key."""
     return float(pd.Series(range(len(keys))).groupby(keys.to_numpy(), sort=False).diff().dropna().median())

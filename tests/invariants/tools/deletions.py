@@ -217,7 +217,7 @@ def evaluation_of(form, tables, folder):
     try:
         evaluation = read_plan(written(form, tables, folder, "alone")).evaluate()
         evaluation.holds  # noqa: B018
-    except (InputError, OSError):
+    except InputError, OSError:
         return None
     return evaluation
 

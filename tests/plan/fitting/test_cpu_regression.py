@@ -109,7 +109,7 @@ def test_samples_that_determine_nothing_are_refused():
 )
 def test_tables_as_monitoring_exports_them(tmp_path, header, row, options):
     path = tmp_path / "node.csv"
-    path.write_text("\n".join([header, *map(row, *node(40))]) + "\n", encoding="utf-8")
+    path.write_text("\n".join([header, *map(row, *node(40), strict=False)]) + "\n", encoding="utf-8")
     result = fit(path, *options)
     assert tomllib.loads(result.stdout) == EXACT, result.output
     assert max(map(len, result.stdout.splitlines())) <= 80

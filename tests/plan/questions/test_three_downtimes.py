@@ -39,7 +39,7 @@ def test_scylladb_has_the_downtimes_of_all_triples_of_nodes(nodes, expected):
 
 def allocated_shards(plan):
     ring = plan.replace(replicas=3).design.placement
-    members = tuple(map(Member, ring.nodes, plan.design.topology.places["zone"]))
+    members = tuple(map(Member, ring.nodes, plan.design.topology.places["zone"], strict=False))
     ranges = sorted(TokenRange(end, (node,)) for node, ends in enumerate(ring.tokens) for end in ends)
     return Listing(members, tuple(ranges), ring=True).shards([plan.design.replicas])
 

@@ -5,9 +5,10 @@ per list. A sentinel's next node is the most recent one, and its previous node i
 """
 
 import numpy as np
+lazy from llvmlite import ir
+lazy from numba import types
 
 from scalemodel._base.jit import helper, instructions
-from scalemodel._base.lazy import ir, types
 from scalemodel._kernels.hashing import leading_zeros, splitmix64
 
 U64 = np.uint64

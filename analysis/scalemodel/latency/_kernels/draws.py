@@ -5,9 +5,9 @@ last bin holds those that are too large or infinite.
 """
 
 import numpy as np
+lazy from numba import types
 
 from scalemodel._base.jit import inlined, instructions, kernel
-from scalemodel._base.lazy import types
 
 FINE = 64
 """Bins per doubling."""

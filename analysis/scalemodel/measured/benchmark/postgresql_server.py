@@ -158,7 +158,7 @@ class PostgresqlServer:
         )
         return LoadOutcome(requests, seconds, client_cpu / threads / seconds)
 
-    def _run(self, command: list[str], folder: Path) -> "subprocess.CompletedProcess[str]":
+    def _run(self, command: list[str], folder: Path) -> subprocess.CompletedProcess[str]:
         """Run a client, and kill it at the deadline or at an interrupt.
 
         Its wait for a core is read after its output has ended, and before its exit status is collected.

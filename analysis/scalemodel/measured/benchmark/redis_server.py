@@ -98,7 +98,7 @@ class RedisServer:
             with _translated_errors(self.address):
                 try:
                     _call(self._open_connections[0], self.deadline, "EXISTS", prefix)
-                except (redis.exceptions.AskError, redis.exceptions.ClusterDownError):  # another node's slot, or none's
+                except redis.exceptions.AskError, redis.exceptions.ClusterDownError:  # another node's slot, or none's
                     continue
             return prefix
         raise InputError(f"{self.address.name} serves no hash slot: give a primary of a cluster that is up")

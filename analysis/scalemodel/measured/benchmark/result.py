@@ -6,10 +6,11 @@ from functools import cached_property
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ..._base import check as _check
 from ..._base.arrays import Floats
-from ..._base.lazy import Axes, pd
 from ..._io.toml import toml_table
 from ...display import Shown, axes, format_count, format_time, plot_text
 from ...errors import InputError
@@ -156,7 +157,7 @@ class Benchmark(Shown):
         read, write, *_ = (format_time(cost.value, digits=3) for cost in self.cpu.estimates.values())
         return f"{self.server}: CPU time of {read} per read and {write} per write"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the lowest, median and highest result of the rounds, for each load."""
         if self.cpu_times:
             rows = [(*load, *np.quantile(times, (0, 0.5, 1)) * 1e6) for load, times in self.cpu_times.items()]
@@ -165,7 +166,7 @@ class Benchmark(Shown):
         steps = [(connections, *np.quantile(rates, (0, 0.5, 1))) for connections, rates in self.throughput.items()]
         return pd.DataFrame(steps, columns=["connections", "lowest (1/s)", "median (1/s)", "highest (1/s)"])
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot CPU time against object size, or throughput against connections. The band spans the rounds."""
         ax = axes(ax)
         if not self.cpu_times:

@@ -7,10 +7,11 @@ from functools import cached_property
 from typing import Any, Literal
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ..._base.arrays import Floats, Ints, Words
 from ..._base.check import number, whole
-from ..._base.lazy import Axes, pd
 from ...display import Shown, axes, format_share
 from ...errors import InputError
 from ...hashing import hash_keys
@@ -76,7 +77,7 @@ class BoundedAssignment(Shown):
         """Mean number of ring points, or nodes, probed per key."""
         return float(np.mean(self.asked))
 
-    def moved(self, after: "BoundedAssignment") -> float:
+    def moved(self, after: BoundedAssignment) -> float:
         """Return the fraction of keys on a different node in `after`, which must have the same keys in the same order.
 
         Parameters
@@ -104,7 +105,7 @@ class BoundedAssignment(Shown):
             f"{int(self.asked.max())})"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per node, the busiest first.
 
         Returns
@@ -117,7 +118,7 @@ class BoundedAssignment(Shown):
         frame = pd.DataFrame(columns | {"full": self.loads >= self.caps})
         return frame.sort_values("load_to_fair", ascending=False, kind="stable", ignore_index=True)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the number of keys and the cap of each node, busiest first.
 
         Parameters

@@ -6,10 +6,10 @@ from functools import cached_property
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
+lazy import pandas as pd
 
 from ..._base.arrays import ArrayData, Floats, Ints
 from ..._base.check import labelled, nearest, share, whole
-from ..._base.lazy import pd
 from ...display import Shown
 from ...errors import InputError, InputTypeError
 from ..placement import Positions
@@ -99,7 +99,7 @@ class CrushMap(Shown):
             self._steps(rule)
 
     @classmethod
-    def from_text(cls, text: str) -> "CrushMap":
+    def from_text(cls, text: str) -> CrushMap:
         """Parse a map in the text format of ``crushtool -d``, interpreting it as ``crushtool -c`` does.
 
         Parameters
@@ -137,7 +137,7 @@ class CrushMap(Shown):
         """One-line summary."""
         return f"CRUSH map: {len(self.devices)} devices in {len(self.buckets)} buckets, {len(self.rules)} rules"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per item of a bucket, with its weight.
 
         Returns

@@ -186,7 +186,7 @@ class _Reader:
             weight_text = self.next_word(2)
             try:
                 weight = int(np.float32(weight_text) * np.float32(UNIT_WEIGHT))  # single precision, as in crushtool
-            except (ValueError, OverflowError):
+            except ValueError, OverflowError:
                 self.fail(f"the weight of {name!r} must be a number (got {weight_text!r})")
         return name, weight
 

@@ -6,10 +6,11 @@ from dataclasses import dataclass
 from typing import Any, Self
 
 import numpy as np
+lazy import pandas as pd
+lazy import pyarrow as pa
 
 from ..._base.arrays import ArrayData, Ints, Words
 from ..._base.check import labelled
-from ..._base.lazy import pa, pd
 from ...errors import InputError
 from ...hashing import Integers, KeyBytes, Keys, _as_bytes, _integers_or_bytes
 from ...streams import stream
@@ -136,7 +137,7 @@ class RedisSlots(SlotTable):
         """
         return self._hashes(keys, hashed=False).astype(np.int32)
 
-    def moves(self, after: "RedisSlots") -> "pd.DataFrame":
+    def moves(self, after: RedisSlots) -> pd.DataFrame:
         """List the slot ranges that move between this cluster and `after`, in slot order.
 
         Parameters

@@ -7,9 +7,9 @@ from typing import Any, Literal, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pyarrow as pa
 
 from ..._base.arrays import Floats, Ints, Words
-from ..._base.lazy import pa
 from ..._base.threads import in_threads, thread_count
 from ...errors import InputError
 from ...hashing import _integers_or_bytes, hash_keys, key_bytes

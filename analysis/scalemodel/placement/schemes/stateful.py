@@ -121,7 +121,7 @@ class StatefulBuckets(Placement):
         # A key whose bucket is removed is equally likely to go to any bucket of the smaller cluster.
         return random_flows(dict.fromkeys(self.buckets, 1.0), dict.fromkeys(after.buckets, 1.0))
 
-    def _same_kind(self, other: "StatefulBuckets") -> bool:
+    def _same_kind(self, other: StatefulBuckets) -> bool:
         membership_fields = ("topology", "buckets", "removed")
         return type(self) is type(other) and all(
             getattr(self, f.name) == getattr(other, f.name) for f in fields(self) if f.name not in membership_fields

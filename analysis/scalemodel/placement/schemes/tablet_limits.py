@@ -5,10 +5,11 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ..._base.arrays import Floats, Ints
 from ..._base.check import warn
-from ..._base.lazy import Axes, pd
 from ...display import Shown, axes
 from ...errors import InputError
 from ...units import GB, MB, GiB, KiB, MiB
@@ -121,7 +122,7 @@ class HotTablets(Shown):
         verb = "tablets exceeds its limits" if len(self) == 1 else "tablets exceed their limits"
         return f"{len(self)} of {self.tablets:,} {verb}{suffix}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per hot tablet, the hottest first.
 
         Returns
@@ -139,7 +140,7 @@ class HotTablets(Shown):
         columns = {"tablet": self.which, "key": self.first_keys, "keys": self.keys, "limit": self.resources}
         return pd.DataFrame(columns | {"times_the_limit": self.used, "pieces": np.ceil(self.used).astype(np.int64)})
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the demand of each hot tablet relative to its limit, hottest first.
 
         Parameters

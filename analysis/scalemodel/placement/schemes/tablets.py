@@ -8,11 +8,12 @@ from typing import Any, Literal, Self, get_args
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ..._base.arrays import Floats, Ints
 from ..._base.check import amounts, floats, has_row_numbers, is_series, one_of, quoted, warn, whole
 from ..._base.keys import are_counts, key_column
-from ..._base.lazy import Axes, pd
 from ...display import Shown, axes, format_bytes, format_count
 from ...errors import InputError, InputTypeError
 from ...hashing import hash_keys
@@ -123,7 +124,7 @@ class Tablets(Shown):
             object.__setattr__(self, attribute.name, value)
 
     @classmethod
-    def of(cls, workload: Workload, order: Order = "hash", seed: int = 0) -> "Tablets":
+    def of(cls, workload: Workload, order: Order = "hash", seed: int = 0) -> Tablets:
         """Return the keys of a workload as a single tablet, at the workload's peak rate.
 
         The objects of a popularity distribution are the keys 0, 1, … in order of popularity, so hot keys are adjacent
@@ -253,7 +254,7 @@ class Tablets(Shown):
 
     # --- splitting and merging --------------------------------------------------------------------------------------
 
-    def split(self, limits: Limits, at: Cut = "half") -> "Tablets":
+    def split(self, limits: Limits, at: Cut = "half") -> Tablets:
         """Split tablets repeatedly until each is within its limits or holds a single key.
 
         Parameters
@@ -298,7 +299,7 @@ class Tablets(Shown):
             tablets = tablets.doubled()
         return tablets
 
-    def doubled(self) -> "Tablets":
+    def doubled(self) -> Tablets:
         """Split every tablet in the middle of its hash range.
 
         Returns
@@ -313,7 +314,7 @@ class Tablets(Shown):
         middles = self.first + ((ends - self.first) >> np.uint64(1)) + np.uint64(1)
         return self._recut(np.unique(np.concatenate([self.first, middles[ends > self.first]])))
 
-    def even(self, count: int) -> "Tablets":
+    def even(self, count: int) -> Tablets:
         """Return the same keys in `count` tablets, with equal hash ranges or equal numbers of keys.
 
         Parameters
@@ -337,7 +338,7 @@ class Tablets(Shown):
             return self._recut(self.keys[[len(self.keys) * i // n for i in range(n)]])
         return self._recut(np.array([2**64 * i // n for i in range(n)], np.uint64))
 
-    def cut_at(self, keys: Any, hashed: bool = False) -> "Tablets":
+    def cut_at(self, keys: Any, hashed: bool = False) -> Tablets:
         """Return the tablets with additional splits, so that a tablet starts at each of the given keys.
 
         With ``order="key"``, a split point that is not an existing key is added as a key without load.
@@ -364,7 +365,7 @@ class Tablets(Shown):
             tablet_starts = [extended_tablets.first, self.first[1:], cuts]
         return extended_tablets._recut(np.unique(np.concatenate(tablet_starts)))
 
-    def merge(self, limits: Limits, below: float = 0.5) -> "Tablets":
+    def merge(self, limits: Limits, below: float = 0.5) -> Tablets:
         """Merge adjacent tablets, from first to last, as long as the result stays within a fraction of every limit.
 
         Parameters
@@ -390,13 +391,13 @@ class Tablets(Shown):
             raise InputError(f"below must be above 0 and at most 1 (got {below})")
         return self._recut(self.first[kernels.merge(self._cumulative_demand(limits), self.starts, float(below))])
 
-    def _cut(self, piece_starts: Ints, parents: Ints) -> "Tablets":
+    def _cut(self, piece_starts: Ints, parents: Ints) -> Tablets:
         """Split at positions in `keys`. The first piece of a tablet keeps the tablet's start."""
         is_first_piece = np.r_[True, parents[1:] != parents[:-1]]
         split_keys = self.keys[np.minimum(piece_starts, len(self.keys) - 1)]
         return self._recut(np.where(is_first_piece, self.first[parents], split_keys))
 
-    def _recut(self, tablet_starts: NDArray[Any]) -> "Tablets":
+    def _recut(self, tablet_starts: NDArray[Any]) -> Tablets:
         tablets = object.__new__(Tablets)
         tablets._set_fields(*(getattr(self, attribute.name) for attribute in fields(self)[:-1]), tablet_starts)
         object.__setattr__(tablets, "_cumulative_loads", self._cumulative_loads)
@@ -516,7 +517,7 @@ class Tablets(Shown):
             f"{format_bytes(float(self.bytes.sum()))}, {format_count(requests)} requests/s"
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row per tablet, in order; `first` is a hash or a key.
 
         Returns
@@ -528,7 +529,7 @@ class Tablets(Shown):
         columns = {"first": self.first, "keys": np.diff(self.starts), "bytes": self.load("bytes")}
         return pd.DataFrame(columns | {"reads_per_s": self.load("reads"), "writes_per_s": self.load("writes")})
 
-    def plot(self, ax: "Axes | None" = None, by: Measure = "requests") -> "Axes":
+    def plot(self, ax: Axes | None = None, by: Measure = "requests") -> Axes:
         """Plot the load of each tablet, in order.
 
         Parameters

@@ -128,7 +128,7 @@ def _tokens_by_splitting(tokens: list[int], count: int, first_token: int) -> lis
 
     new_tokens = [] if tokens else [first_token]
     ends = sorted(tokens + new_tokens)
-    heap = sorted(map(largest_first, [ends[-1], *ends], ends))
+    heap = sorted(map(largest_first, [ends[-1], *ends], ends, strict=False))
     low, high = RANDOM_SPLITS
     for draw in islice(_java_doubles(len(tokens)), count - len(new_tokens)):
         _, end, start = heapq.heappop(heap)

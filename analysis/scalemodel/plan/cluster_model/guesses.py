@@ -3,15 +3,13 @@
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Generic, Literal, NamedTuple, TypeVar, get_args
+from typing import Any, Literal, NamedTuple, get_args
 
 from ..._base.mapping import FrozenMapping
 from ..._base.server_memory import KEY_OVERHEAD
 from ...display import format_share
 from ...stores.resources import CPU_UNCERTAINTY, PAGE_CACHE_SHARE
 from ..wording.text import counted, listed
-
-T = TypeVar("T")
 
 GuessName = Literal[
     "cpu",
@@ -381,14 +379,14 @@ class Settlement(NamedTuple):
     values: Mapping[str, Any]
     replaces: tuple[str, ...] = ()
 
-    def renamed(self, name_of: Callable[[str], str]) -> "Settlement":
+    def renamed(self, name_of: Callable[[str], str]) -> Settlement:
         """Return the settlement with other names for its keys, such as those in a system."""
         values = {name_of(key): value for key, value in self.values.items()}
         return Settlement(values, tuple(map(name_of, self.replaces)))
 
 
 @dataclass(frozen=True, eq=False)
-class End(Generic[T]):
+class End[T]:
     """One end of the range of a guess.
 
     Attributes
@@ -418,7 +416,7 @@ class End(Generic[T]):
 
 
 @dataclass(frozen=True, eq=False)
-class Variation(Generic[T]):
+class Variation[T]:
     """A guess that a plan uses, with the ends of its range.
 
     For example, a plan without [latency] uses the store's default latency. The favourable end of that guess is a third
@@ -499,14 +497,14 @@ class Variation(Generic[T]):
         settlement = self.component_settlements.get(component, self.settlement)
         return settlement or Settlement({self.components.get(component, self.key): None})
 
-    def mapped(self, convert: Callable[[End[T]], End[Any]], **fields: Any) -> "Variation[Any]":
+    def mapped(self, convert: Callable[[End[T]], End[Any]], **fields: Any) -> Variation[Any]:
         """Return the variation with other ends, such as those of the whole that a store is part of."""
         favourable = self.favourable and convert(self.favourable)
         adverse = self.adverse and convert(self.adverse)
         return replace(self, favourable=favourable, adverse=adverse, **fields)
 
 
-def downtime_variation(less: End[T], more: Callable[[T], T], down: Mapping[str, object]) -> Variation[T]:
+def downtime_variation[T](less: End[T], more: Callable[[T], T], down: Mapping[str, object]) -> Variation[T]:
     """Return the variation of the downtime, given the share of the time that a node and a zone are down."""
     shares = (
         f"{format_share(share)} for a {level}" for level, share in down.items() if isinstance(share, float) and share
@@ -525,7 +523,7 @@ def downtime_variation(less: End[T], more: Callable[[T], T], down: Mapping[str, 
     return replace(variation, subject=f"the downtime of {level}s", key=f"risks.down.{level}")
 
 
-def failover_variation(with_count: Callable[..., T], default_count: float) -> Variation[T]:
+def failover_variation[T](with_count: Callable[..., T], default_count: float) -> Variation[T]:
     """Return the variation of the failovers per year, given the function that sets their `count`."""
     fewest, most = (
         End[T](f"{counted(count, 'failover')} per year", partial(with_count, count=count)) for count in FAILOVER_RANGE

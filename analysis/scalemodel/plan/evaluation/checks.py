@@ -1,6 +1,7 @@
 """The checks of an evaluation, as a tuple that is also a table."""
 
-from ..._base.lazy import pd
+lazy import pandas as pd
+
 from ..._planner.checks import Check
 from ..wording.text import counted
 
@@ -10,7 +11,7 @@ COLUMNS = ["component", "target", "situation", "value", "limit", "met"]
 class Checks(tuple[Check, ...]):
     """Every target of a plan in every situation."""
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each check, in base units. `met` is missing where a target does not apply or is unknown."""
         rows = [
             (

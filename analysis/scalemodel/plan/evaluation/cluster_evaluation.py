@@ -3,9 +3,11 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from ..._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ..._base.terminal import wrap
 from ..._planner import situations as planner
 from ..._planner.checks import first_failure, missed_checks
@@ -46,9 +48,9 @@ from .estimates.estimates import Estimate
 from .json_fields import finite
 from .options import has_changes
 from .verdict import Verdict
+lazy from .scenarios.odds import Odds
 
-if TYPE_CHECKING:
-    from .scenarios.odds import Odds
+type LazyOdds = Odds  # in a field, the name itself would be imported at once
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -86,7 +88,7 @@ class Evaluation(Verdict[ClusterModel]):
     targets: Targets = field(repr=False)
     assumed: tuple[Assumption, ...] = field(default=(), repr=False)
     notes: tuple[str, ...] = field(default=(), repr=False)
-    scenarios: "Odds | None" = field(default=None, repr=False)
+    scenarios: LazyOdds | None = field(default=None, repr=False)
     _rebuild: Rebuild[ClusterModel] | None = field(default=None, repr=False)
     _timeline: Timeline = field(default_factory=Timeline, repr=False)
     _growth: Quantiles | None = field(default=None, repr=False)
@@ -214,7 +216,7 @@ class Evaluation(Verdict[ClusterModel]):
         """All figures of the design, by subject."""
         return tuple(numbers(self.model, self._decision.states))
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the healthy cluster's figures; `checks.to_frame()` has each target in each situation.
 
         Returns
@@ -268,7 +270,7 @@ class Evaluation(Verdict[ClusterModel]):
                 lines += [wrap(default.typed, "  ", "    "), wrap(default.source, " " * 6, " " * 6)]
         return "\n".join(lines)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw how much of each limit is used in each situation.
 
         Parameters

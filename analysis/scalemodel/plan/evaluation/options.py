@@ -3,7 +3,8 @@
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ..._base.lazy import pd
+lazy import pandas as pd
+
 from ..._base.reprs import short_repr
 from ..._planner.fix import Search
 from .display.option_table import options_html, options_text
@@ -65,7 +66,7 @@ class Options(list[Option]):
         """Return the fields `moves` and `options` of an answer's JSON."""
         return {"moves": self.moves, "options": [option.to_dict() for option in self]}
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each option, in base units.
 
         Returns

@@ -6,7 +6,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from ..._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ..._planner.checks import Target
 from ..._planner.fix import Rebuild
 from ..._planner.situations import Situation
@@ -151,7 +153,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         return min(model.available(request, model.at_mean(model.demand.at_peak)) for request in self.system.requests)
 
     @property
-    def requests(self) -> "pd.DataFrame":
+    def requests(self) -> pd.DataFrame:
         """A DataFrame with a row for each type of request in each situation that the plan names.
 
         It has these columns:
@@ -167,7 +169,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         return pd.DataFrame(self._requests())
 
     @property
-    def components(self) -> "pd.DataFrame":
+    def components(self) -> pd.DataFrame:
         """A DataFrame with a row for each component in each situation that the plan names.
 
         It has these columns:
@@ -248,7 +250,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         groups = self._planned.independent
         return math.fsum(rate for group in groups for rate in group.state(situation).requests.values())
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the requests in each situation.
 
         Returns
@@ -364,7 +366,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         return f"a system of {counted(len(self.system.parts), 'component')}"
 
     @property
-    def _all_figures(self) -> "tuple[pd.DataFrame, pd.DataFrame]":
+    def _all_figures(self) -> tuple[pd.DataFrame, pd.DataFrame]:
         """Every request and every component in each situation that the plan names, as formatted tables."""
         requests = list[Row]()
         components = list[Row]()
@@ -423,7 +425,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         """A caption for the chart that `plot` draws."""
         return f"Calls between components, and the utilisation of each ({self._drawn_situation.label})"
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the call graph, with each component's utilisation at the largest miss, or else at the highest load.
 
         Parameters

@@ -1,7 +1,9 @@
 """Exports of a plan for other tools: alert rules, a dashboard, load tests and an autoscaler."""
 
 import json
-from typing import TYPE_CHECKING, Any, Literal, get_args
+from typing import Any, Literal, get_args
+
+lazy import yaml
 
 from ..._base import check as _check
 from ...errors import InputError
@@ -14,14 +16,13 @@ from .alert_rules import BOUND_TEXT, comment_lines, exporter_comment, header_com
 from .grafana import dashboard
 from .kubernetes import autoscaler, manifest
 from .load_test import LoadTest
-
-if TYPE_CHECKING:
-    from ..file.descriptions.system_description import SystemDescription
+lazy from ..file.descriptions.system_description import SystemDescription
+lazy from .system_exports import rules_comment, system_locust, system_rules
 
 Target = Literal["rules", "dashboard", "locust", "jmeter", "hpa"]
 
 
-def export(plan: "Plan | SystemDescription", to: Target, metrics: Metrics | None = None, share: float = 1.0) -> str:
+def export(plan: Plan | SystemDescription, to: Target, metrics: Metrics | None = None, share: float = 1.0) -> str:
     """Export a plan as a file for another tool.
 
     Parameters
@@ -71,13 +72,7 @@ def _comment(plan: Plan, metrics: Metrics) -> str:
     )
 
 
-def _export_system(plan: "SystemDescription", to: Target, metrics: Metrics, share: float) -> str:
-    from .system_exports import (
-        rules_comment,
-        system_locust,
-        system_rules,
-    )  # lazy import: most plans describe one cluster
-
+def _export_system(plan: SystemDescription, to: Target, metrics: Metrics, share: float) -> str:
     if to == "rules":
         return rules_comment(plan, metrics) + _yaml(system_rules(plan, metrics))
     if to == "locust":
@@ -86,8 +81,6 @@ def _export_system(plan: "SystemDescription", to: Target, metrics: Metrics, shar
 
 
 def _yaml(document: dict[str, Any]) -> str:
-    import yaml  # lazy import: only some exports need it
-
     return yaml.safe_dump(document, sort_keys=False, allow_unicode=True, width=1000)
 
 

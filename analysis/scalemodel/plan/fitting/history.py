@@ -67,7 +67,7 @@ def is_history(path: Path) -> bool:
         times = np.unique(parse_times(table.examples(time_column_name), "day first")[0])
     except NotUtf8:
         return True  # the reader of histories names the cause
-    except (InputError, OSError, IndexError):
+    except InputError, OSError, IndexError:
         return False
     if len(times) < 2 or np.median(np.diff(times)) < MIN_STEP:
         return False
@@ -86,7 +86,7 @@ def _is_long(path: Path, column: str | None = None) -> bool:
     try:
         column = column or series_in(path)[0].names[0]
         read_history(HistorySource(str(path), column, per=1.0))
-    except (InputError, IndexError):
+    except InputError, IndexError:
         return False
     return True
 
@@ -97,7 +97,7 @@ def is_data_history(path: Path) -> bool:
         series = series_in(path, of_sizes=True)[0]
         if unit := series.read().unit:
             return unit not in CELL_MULTIPLES
-    except (InputError, OSError, IndexError):
+    except InputError, OSError, IndexError:
         return False
     return names_size(series.unit_name)
 

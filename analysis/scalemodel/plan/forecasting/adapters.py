@@ -4,6 +4,7 @@ from typing import Any
 
 from ..cluster_model.model import ClusterModel
 from .models import GrowingCluster, GrowingModel
+lazy from .systems import GrowingSystem
 
 
 def growing(model: Any) -> GrowingModel:
@@ -12,6 +13,4 @@ def growing(model: Any) -> GrowingModel:
         return model
     if isinstance(model, ClusterModel):
         return GrowingCluster(model.model, model.stated_targets)
-    from .systems import GrowingSystem  # lazy import: most plans describe one cluster
-
     return model if isinstance(model, GrowingSystem) else GrowingSystem(model.system)

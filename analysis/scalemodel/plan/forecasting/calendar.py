@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from typing import cast
 
 import numpy as np
+lazy import pandas as pd
 
 from ..._base.arrays import Floats
-from ..._base.lazy import pd
 from ...units import days, years
 from ..file.tables.timeline import MONTH, Timeline, month_after
 from ..history.months import first_day, month_name, month_of
@@ -30,7 +30,7 @@ class Calendar:
     first: int = 0
 
     @classmethod
-    def of(cls, timeline: Timeline) -> "Calendar":
+    def of(cls, timeline: Timeline) -> Calendar:
         """Return the calendar of a plan. After a history it begins with the month of the next day."""
         if timeline.start is None:
             return cls()
@@ -55,7 +55,7 @@ class Calendar:
         """Return a month for programs: "2027-01", or "+8" without a date."""
         return f"+{row}" if self.start is None else f"{first_day(self.first + row):%Y-%m}"
 
-    def date(self, row: int) -> "pd.Timestamp":
+    def date(self, row: int) -> pd.Timestamp:
         """Return the first day of a month, or NaT without a date."""
         return _timestamp(None if self.start is None else first_day(self.first + row))
 
@@ -75,7 +75,7 @@ class Calendar:
             return f"by {self.name(row)}"
         return "this month" if row == 0 else f"within {duration(row)}"
 
-    def deadline(self, row: int, lead_time: float) -> "Deadline":
+    def deadline(self, row: int, lead_time: float) -> Deadline:
         """Return the last day to order what must serve from the start of a month on."""
         if self.start is None:
             months_left = row - 0.5 - lead_time / MONTH
@@ -98,12 +98,12 @@ class Deadline:
     is_due: bool = False
 
     @property
-    def date(self) -> "pd.Timestamp":
+    def date(self) -> pd.Timestamp:
         """The day, or NaT in a plan without a date."""
         return _timestamp(self.day)
 
 
-def _timestamp(day: datetime.date | None) -> "pd.Timestamp":
+def _timestamp(day: datetime.date | None) -> pd.Timestamp:
     return cast("pd.Timestamp", pd.NaT) if day is None else pd.Timestamp(day)
 
 

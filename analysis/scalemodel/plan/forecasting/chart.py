@@ -4,9 +4,10 @@ import math
 from typing import Any
 
 import numpy as np
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.ticker import EngFormatter, LogLocator
 
 from ..._base.arrays import Floats
-from ..._base.lazy import Axes
 from ..._planner.headroom import headroom
 from ...display import PALETTE, axes, format_count, plot_text, style
 from ..history.months import MONTH_NAMES
@@ -32,7 +33,7 @@ MIN_LABEL_DISTANCE = 0.1
 """Minimum distance between the labels of two steps, as a share of the highest limit."""
 
 
-def draw(outlook: Outlook, title: str, ax: "Axes | None" = None, height: float = 4.0) -> "Axes":
+def draw(outlook: Outlook, title: str, ax: Axes | None = None, height: float = 4.0) -> Axes:
     """Draw the load. Without axes to draw on, the data get a second panel if they have a history or run out."""
     causes = (outlook.cause, *(step.cause for step in outlook.steps))
     shows_data = outlook.timeline.data is not None or any(cause and cause.of_data for cause in causes)
@@ -54,10 +55,8 @@ def draw(outlook: Outlook, title: str, ax: "Axes | None" = None, height: float =
     return panels[0]
 
 
-def _scale_values(ax: "Axes", margin: float) -> None:
+def _scale_values(ax: Axes, margin: float) -> None:
     """Start the axis at 0, or make it logarithmic if the band would flatten the history."""
-    from matplotlib.ticker import LogLocator  # lazy import: matplotlib is slow to load
-
     top = ax.get_ylim()[1]
     history = next((np.asarray(line.get_ydata()) for line in ax.lines if line.get_label() == "history"), None)
     if history is None or top <= MAX_LINEAR_RANGE * np.nanmax(history):
@@ -76,7 +75,7 @@ def _months_shown(outlook: Outlook) -> int:
     return min(max(outlook.months, (run_out_month or 0) + 2), outlook.paths.peak.shape[1])
 
 
-def _draw_load(outlook: Outlook, ax: "Axes") -> None:
+def _draw_load(outlook: Outlook, ax: Axes) -> None:
     rate = outlook.model.rate
     paths = outlook.paths
     months = _months_shown(outlook)
@@ -135,7 +134,7 @@ def _draw_load(outlook: Outlook, ax: "Axes") -> None:
     ax.yaxis.set_major_formatter(lambda value, _: format_count(value))
 
 
-def _draw_todays_limit(outlook: Outlook, ax: "Axes") -> None:
+def _draw_todays_limit(outlook: Outlook, ax: Axes) -> None:
     """Draw the limit of today's size if the staircase starts above it, because the first step is needed at once."""
     today = outlook.schedule.today
     limits = _capacity(outlook, today, PEAK)[: _months_shown(outlook)]
@@ -149,7 +148,7 @@ def _staircase(outlook: Outlook) -> list[Size]:
     return outlook.table.designs or [outlook.schedule.today]
 
 
-def _label_sizes(outlook: Outlook, ax: "Axes", limits: Floats) -> None:
+def _label_sizes(outlook: Outlook, ax: Axes, limits: Floats) -> None:
     """Write the nodes at the start of the staircase, and at each step that is clearly above the last label."""
     if not outlook.has_nodes:
         return
@@ -172,9 +171,7 @@ def _label_sizes(outlook: Outlook, ax: "Axes", limits: Floats) -> None:
         ax.annotate(text, (month, limits[month]), (-1, 3), textcoords="offset points", ha=alignment, color=LIMIT_COLOUR)
 
 
-def _draw_data(outlook: Outlook, ax: "Axes") -> None:
-    from matplotlib.ticker import EngFormatter  # lazy import: matplotlib is slow to load
-
+def _draw_data(outlook: Outlook, ax: Axes) -> None:
     causes = [cause for cause in (outlook.cause, *(step.cause for step in outlook.steps)) if cause and cause.of_data]
     if causes and causes[0].of_retained:
         retained = outlook.model.retained
@@ -191,7 +188,7 @@ def _draw_data(outlook: Outlook, ax: "Axes") -> None:
         ax.yaxis.set_major_formatter(EngFormatter("B"))
 
 
-def _draw_series(outlook: Outlook, ax: "Axes", trend: Trend | None, future: Floats, scale: float = 1.0) -> None:
+def _draw_series(outlook: Outlook, ax: Axes, trend: Trend | None, future: Floats, scale: float = 1.0) -> None:
     """Draw the past peaks of a history times `scale`, and the median and the band of the future."""
     if trend is not None:
         past_months = np.arange(trend.months[0], trend.months[-1] + 1)[-MAX_PAST_MONTHS:]
@@ -243,11 +240,11 @@ def _todays_limits(outlook: Outlook, kind: int) -> Floats:
     return np.maximum(limits - np.interp(np.arange(len(limits)), months, [errors[month] for month in months]), 0.0)
 
 
-def _draw_staircase(ax: "Axes", limits: Floats, linestyle: str = "-", **line_style: Any) -> None:
+def _draw_staircase(ax: Axes, limits: Floats, linestyle: str = "-", **line_style: Any) -> None:
     ax.step(np.arange(len(limits) + 1), np.append(limits, limits[-1]), where="post", linestyle=linestyle, **line_style)
 
 
-def _label_months(outlook: Outlook, ax: "Axes") -> None:
+def _label_months(outlook: Outlook, ax: Axes) -> None:
     """Label at most seven months."""
     calendar = outlook.calendar
     low, high = ax.get_xlim()

@@ -245,7 +245,9 @@ class Levels:
         residuals = self.residuals(indices)
         is_spike = residuals > np.median(residuals) + _clear_difference(residuals, np.log(MIN_SPIKE))
         multiples = self.history.peaks[indices] / np.exp(self.monthly[2])
-        return list(compress(map(Spike, self.history.days[indices].tolist(), multiples.tolist()), is_spike))
+        return list(
+            compress(map(Spike, self.history.days[indices].tolist(), multiples.tolist(), strict=False), is_spike)
+        )
 
     @cached_property
     def brief_spike(self) -> Spike | None:

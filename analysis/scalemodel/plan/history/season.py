@@ -1,15 +1,14 @@
 """The yearly season of a history, in a form that a stated rate, peak and growth can follow."""
 
 from functools import lru_cache
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
 
 from ...units import days, years
 from .months import first_day
-
-if TYPE_CHECKING:
-    from .trend import Trend
+lazy from .levels import MIN_SHIFT
+lazy from .trend import Trend
 
 
 class Season(NamedTuple):
@@ -23,11 +22,9 @@ class Season(NamedTuple):
     @property
     def is_clear(self) -> bool:
         """Whether the means differ by more than a level shift. A history that only wanders gives less."""
-        from .levels import MIN_SHIFT  # imported on use: most plans have no history
-
         return bool(np.ptp(np.log(self.means)) > MIN_SHIFT)
 
-    def seen_from(self, month: int) -> "Season":
+    def seen_from(self, month: int) -> Season:
         """Return the season for figures that describe another calendar month."""
         if month == self.today:
             return self
@@ -36,7 +33,7 @@ class Season(NamedTuple):
 
 
 @lru_cache(maxsize=8)
-def season_of(trend: "Trend") -> Season | None:
+def season_of(trend: Trend) -> Season | None:
     """Return what the median forecast of the next year has besides its growth and its spikes. None without a season."""
     if not trend.has_season:
         return None

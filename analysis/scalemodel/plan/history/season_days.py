@@ -67,7 +67,7 @@ class DailyLoad:
 
     def _typical_days(self, starts: Ints, stops: Ints) -> Floats:
         """Return the typical day of each span; NaN if the history has none of its days."""
-        spans = map(self._between, starts, stops)
+        spans = map(self._between, starts, stops, strict=False)
         return np.array([np.quantile(logs, TYPICAL_DAY_QUANTILE) if len(logs) else np.nan for logs in spans])
 
     def _busy_day(self, start: int, stop: int) -> float:

@@ -65,9 +65,9 @@ class Manifest(Attributes):
     kind: str = ""
     namespace: str = ""
     own_name: str = ""
-    neighbours: Sequence["Manifest"] = field(default=(), repr=False)
+    neighbours: Sequence[Manifest] = field(default=(), repr=False)
 
-    def related(self, group: str, kind: str) -> list["Manifest"]:
+    def related(self, group: str, kind: str) -> list[Manifest]:
         """Return the objects of a kind in the same namespace. Helm often leaves the namespace to the installation."""
         return [
             other

@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 from ..._io.toml import printable
 from ...errors import InputError
@@ -149,7 +149,7 @@ class Attributes:
             raise self.unreadable(path, "is not a list")
         return value or []
 
-    def blocks(self, path: str) -> list["Attributes"]:
+    def blocks(self, path: str) -> list[Attributes]:
         """Return the blocks of a list."""
         return [
             Attributes(self.name, block, f"{self.prefix}{path}[{index}].")
@@ -179,13 +179,11 @@ def _figures(value: Any, path: str) -> Iterator[tuple[str, str]]:
         yield safe_name(path[1:]), str(value)
 
 
-R = TypeVar("R", bound=Attributes)
-
-SettingReaders = Mapping[str, Callable[[R], Setting | None]]
+type SettingReaders[R: Attributes] = Mapping[str, Callable[[R], Setting | None]]
 """For each key of a plan, the function that reads it from a resource. None means that the code leaves the key open."""
 
 
-def settings_of(resource: R, readers: SettingReaders[R]) -> dict[str, Setting]:
+def settings_of[R: Attributes](resource: R, readers: SettingReaders[R]) -> dict[str, Setting]:
     """Read all keys. A key that cannot be read gets a problem, which matters only if the plan does not set the key."""
     settings = {}
     for key, read in readers.items():

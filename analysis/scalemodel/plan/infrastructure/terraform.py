@@ -53,8 +53,8 @@ class TerraformResource(Attributes):
     expressions: Any = field(default=None, repr=False)
     module_calls: tuple[Any, ...] = field(default=(), repr=False)
     provider: str = ""
-    neighbours: Sequence["TerraformResource"] = field(default=(), repr=False)
-    prior_neighbours: Sequence["TerraformResource"] = field(default=(), repr=False)
+    neighbours: Sequence[TerraformResource] = field(default=(), repr=False)
+    prior_neighbours: Sequence[TerraformResource] = field(default=(), repr=False)
 
     def raw(self, path: str) -> Any:
         """Return the value at a dotted path, or None if the code does not set it."""
@@ -86,7 +86,7 @@ class TerraformResource(Attributes):
         """The arguments that are taken as null, although they could also be known only after apply."""
         return [path for path in COMPUTED_IF_NULL if self._depends_on_others(path) and not self.is_unknown(path)]
 
-    def shares_region(self, other: "TerraformResource") -> bool:
+    def shares_region(self, other: TerraformResource) -> bool:
         """Return whether two resources are in one region. Only version 6 and later of the provider have `region`."""
         pairs = zip(self._region_names, other._region_names, strict=True)
         return next((first == second for first, second in pairs if first and second), True)
@@ -105,7 +105,7 @@ class TerraformResource(Attributes):
         before = lookup(self.change, f"change.before.{path}")
         return before is not None and lookup(self.values, path) not in (None, before)
 
-    def members(self, member_type: str, link: str, identifiers: Sequence[str]) -> list["TerraformResource"]:
+    def members(self, member_type: str, link: str, identifiers: Sequence[str]) -> list[TerraformResource]:
         """Return the resources whose attribute `link` holds one of the `identifiers` of this resource."""
         own_identifiers = [name for name in (lookup(self.values, path) for path in identifiers) if name]
         candidates = [other for other in self.neighbours if other.type == member_type and other is not self]
@@ -117,7 +117,7 @@ class TerraformResource(Attributes):
             )
         ]
 
-    def refers_to(self, target: "TerraformResource", link: str) -> bool:
+    def refers_to(self, target: TerraformResource, link: str) -> bool:
         """Return whether an unknown attribute refers to a resource, according to the configuration."""
         references = [
             name for name in _references(lookup(self.expressions, link)) if name.startswith(f"{target.type}.")

@@ -143,7 +143,7 @@ class MachineType:
         """Return the price per year; without a reserved price, the price on demand."""
         return self.reserved if pricing == "reserved" and self.reserved is not None else self.on_demand
 
-    def without_local_disks(self) -> "MachineType":
+    def without_local_disks(self) -> MachineType:
         """Return the machine for a service that keeps no data on local disks."""
         return replace(self, disk=None, read_iops=None, write_iops=None, read_bandwidth=None, write_bandwidth=None)
 

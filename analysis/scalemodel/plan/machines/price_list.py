@@ -206,7 +206,7 @@ def _headers(names: tuple[str, ...]) -> dict[str, str]:
     return headers
 
 
-def _machine(name: str, cells: Mapping[str, "PriceCell"]) -> Machine:
+def _machine(name: str, cells: Mapping[str, PriceCell]) -> Machine:
     check_decoded(cell.text for column, cell in cells.items() if column != "machine")
     has_disk = "disk" in cells and re.search(r"\d", cells["disk"].text)  # not "EBS only"
     return Machine(

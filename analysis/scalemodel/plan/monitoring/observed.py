@@ -8,10 +8,11 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ..._base import check as _check
 from ..._base.arrays import Floats
-from ..._base.lazy import Axes, pd
 from ..._base.terminal import table_text
 from ...display import PALETTE, Shown, axes, format_count, format_share, format_time, html_table, plot_text
 from ...errors import InputError
@@ -111,7 +112,7 @@ class Observed(Shown):
             period += f" ({unknown_count} of {len(self.compared)} values could not be checked)"
         return f"{self.plan.title}: {outcome} over the last {period}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each value: the plan, the bounds of the measurement, and whether they match.
 
         Returns
@@ -129,7 +130,7 @@ class Observed(Shown):
         """
         return pd.DataFrame([figure._replace(words="") for figure in self.compared]).drop(columns="words")
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the load, and the mean and the peak that were planned.
 
         Parameters
@@ -146,7 +147,7 @@ class Observed(Shown):
         ax.set(xlabel="hours before now", ylabel="requests per second", ylim=(0, None), title=plot_text(self.title))
         return ax
 
-    def _table(self) -> "pd.DataFrame":
+    def _table(self) -> pd.DataFrame:
         return pd.DataFrame(map(_row, self.compared)).replace({"metric": {"utilisation": self._utilisation_name}})
 
     def _repr_html_(self) -> str:

@@ -35,7 +35,7 @@ class RangeQueries:
         """Return the series of a query."""
         return self.server.query_range(query, self.start, self.stop, self.step, self.warnings)
 
-    def with_detected_labels(self) -> "RangeQueries":
+    def with_detected_labels(self) -> RangeQueries:
         """Return a copy whose matchers use the labels that the series have."""
         values: dict[str, set[str]] = {}
         for series in self.series(self.metrics.by_label(self.window)):
@@ -47,7 +47,7 @@ class RangeQueries:
         """Describe an empty result, and list the available labels."""
         try:
             values_by_label = self.server.label_values(self.metrics.selector, self.start, self.stop)
-        except (OSError, InputError):
+        except OSError, InputError:
             values_by_label = {name: sorted(values) for name, values in self.values.items()}
         labels = "; ".join(f"{name}: {', '.join(values)}" for name, values in sorted(values_by_label.items())) or "none"
         return f"{query} returned no data. The labels of {self.metrics.requests} are {labels}"

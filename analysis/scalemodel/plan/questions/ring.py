@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
 
@@ -12,9 +12,7 @@ from ..._base.arrays import Floats
 from ...cluster.load import fullest
 from ...stores.placing import DEFAULT_NUM_TOKENS, Consistency, num_tokens_of
 from ..cluster_model.design.design import Design
-
-if TYPE_CHECKING:
-    from ...placement import Placement
+lazy from ...placement import Placement
 
 SAMPLED_TOKEN_COUNTS = (1, 4, 16, 64)
 """The tokens per node to try in place of an imported ring's unknown tokens, from very uneven to nearly even."""
@@ -58,7 +56,7 @@ def spread_level(design: Design) -> str | None:
     return design.spread if design.zones >= design.replicas else None
 
 
-def data_per_node(design: Design, ring: "Placement") -> Floats:
+def data_per_node(design: Design, ring: Placement) -> Floats:
     """Return the data on each node of a ring, as a multiple of the mean."""
     shares = ring.ownership(design.replicas, spread_level(design))
     return shares / np.mean(shares)
@@ -72,7 +70,7 @@ def fullest_node_ratios(design: Design) -> Floats:
     return np.array([data_per_node(design, ring).max() for ring in _possible_rings(design)])
 
 
-def typical_ring(design: Design) -> "Placement":
+def typical_ring(design: Design) -> Placement:
     """Return the ring of a design. If its tokens are unknown, pick a ring with the imbalance that `evaluate` uses."""
     is_imported = design._listed_ring is not None and design.placing.scheme == "cassandra"
     lacks_tokens = is_imported and not _has_imported_tokens(design)
@@ -83,7 +81,7 @@ def typical_ring(design: Design) -> "Placement":
     return min(rings, key=lambda ring: abs(data_per_node(design, ring).max() - typical_ratio))
 
 
-def _rings_of_any_balance(design: Design) -> Iterator["Placement"]:
+def _rings_of_any_balance(design: Design) -> Iterator[Placement]:
     """Yield a ring from Cassandra's token allocator, and random rings with up to the design's tokens per node."""
     max_count = num_tokens_of(design.placing)
     allocated_count = min(max_count, DEFAULT_NUM_TOKENS)
@@ -102,7 +100,7 @@ def _has_random_tokens(design: Design) -> bool:
     return not is_divided_exactly and not _has_imported_tokens(design)
 
 
-def _possible_rings(design: Design) -> Iterator["Placement"]:
+def _possible_rings(design: Design) -> Iterator[Placement]:
     yield design.placement
     if _has_random_tokens(design):
         yield from map(design.placement.with_seed, range(1, RANDOM_RINGS))

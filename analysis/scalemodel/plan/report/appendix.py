@@ -1,9 +1,10 @@
 """The appendix of a report: the keys to set, the notes that name keys, and all figures."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, cast
+from typing import Any, NamedTuple, cast
 
-from ..._base.lazy import pd
+lazy import pandas as pd
+
 from ..cluster_model.wording.figures import in_words
 from ..evaluation.cluster_evaluation import Evaluation
 from ..evaluation.display.wording import context_text, keys_sentence, without_context
@@ -14,9 +15,7 @@ from ..search.sensitivity.sensitivity import tornado_of
 from ..wording.note import texts_of
 from ..wording.text import joined, money
 from .plan_keys import with_keys
-
-if TYPE_CHECKING:
-    from ..evaluation.system_evaluation import SystemEvaluation
+lazy from ..evaluation.system_evaluation import SystemEvaluation
 
 Table = tuple[Any, str]
 """A formatted data frame and its caption."""
@@ -69,7 +68,7 @@ def _cluster_appendix(plan: ClusterDescription, verdict: Evaluation) -> Appendix
     )
 
 
-def _system_appendix(verdict: "SystemEvaluation") -> Appendix:
+def _system_appendix(verdict: SystemEvaluation) -> Appendix:
     figures: list[Table] = list(zip(verdict._all_figures, ("Requests", "Components"), strict=True))
     costs = {
         name: money(bill.total, verdict._decision.words.currency)

@@ -8,7 +8,9 @@ import re
 from collections.abc import Mapping
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple, cast
+from typing import Any, NamedTuple, cast
+
+lazy import jinja2
 
 from ..._base.progress import steps
 from ...display import format_count
@@ -39,9 +41,8 @@ from .sections import (
     with_keys_moved,
 )
 from .target_rows import target_rows
-
-if TYPE_CHECKING:
-    from ..file.descriptions.system_description import SystemDescription
+lazy from ..file.descriptions.system_description import SystemDescription
+lazy from ..questions.system_questions import failures
 
 STYLE = Path(__file__).with_name("page.css").read_text("utf-8")
 """The style sheet of all reports."""
@@ -141,8 +142,6 @@ def page_parts(plan: BaseDescription, ask: Ask) -> dict[str, Any]:
 
 def render_page(**parts: Any) -> str:
     """Write a page."""
-    import jinja2  # lazy import: only a report needs it
-
     environment = jinja2.Environment(autoescape=True, finalize=_keep_units_together)
     environment.filters["code"] = lambda text: re.sub(
         "`(.+?)`", r"<code>\1</code>", _keep_units_together(str(jinja2.filters.escape(text)))
@@ -211,9 +210,7 @@ def _question_sections(subject: Subject, verdict: Verdict[Any]) -> list[ReportSe
     return sections
 
 
-def _system_sections(plan: "SystemDescription", ask: Ask, verdict: Verdict[Any]) -> list[ReportSection]:
-    from ..questions.system_questions import failures  # lazy import: most plans describe one cluster
-
+def _system_sections(plan: SystemDescription, ask: Ask, verdict: Verdict[Any]) -> list[ReportSection]:
     sections = []
     for name, question in steps(SYSTEM_QUESTIONS.items(), "Answering questions"):
         answer = failures(plan) if name == "failures" else ask(name)

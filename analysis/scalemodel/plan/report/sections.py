@@ -5,6 +5,8 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
+lazy import matplotlib.pyplot as plt
+
 from ...display import format_bytes, format_share
 from ...errors import InputError
 from ..evaluation.display.resource_use import ResourceUse
@@ -21,6 +23,7 @@ from ..wording.note import summary_texts
 from ..wording.text import counted, joined, listed, per_year
 from .actions import Action, Urgency, answer_action, competes, own_change, repeats_sizing
 from .plan_keys import names_key, with_keys, without_keys
+lazy from .as_svg import as_svg
 
 Ask = Callable[[str], Result]
 """Answers a question about the plan by its name."""
@@ -221,10 +224,6 @@ def resources_section(uses: ResourceUse) -> ReportSection:
 
 def picture(ax: Any) -> str:
     """Return a drawing as a data URL, and close its figure."""
-    import matplotlib.pyplot as plt  # lazy import: the command chooses the backend later
-
-    from .as_svg import as_svg
-
     svg = as_svg(ax.figure)
     plt.close(ax.figure)
     return f"data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}"

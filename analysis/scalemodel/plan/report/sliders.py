@@ -4,7 +4,9 @@ import asyncio
 from collections.abc import Callable, Iterator, Mapping
 from functools import lru_cache, partial
 from heapq import nlargest
-from typing import TYPE_CHECKING, Any, NamedTuple, cast
+from typing import Any, NamedTuple, cast
+
+lazy import ipywidgets
 
 from ...charts import widget_box
 from ...display import format_bytes, format_count, format_time, html_text
@@ -23,11 +25,9 @@ from ..file.inputs.editing import BaseDescription, number_of
 from ..forecasting.models import decimal_bytes
 from ..machines.managed_machines import system_machines
 from ..wording.text import per_year
-
-if TYPE_CHECKING:
-    import ipywidgets
-
-    from ..file.descriptions.system_description import SystemDescription
+lazy from ..file.descriptions.system_description import SystemDescription
+lazy from ..system_model.sizes import file_key
+lazy from ..system_model.store_component import StoreRules
 
 LEVELS = ("ONE", "QUORUM", "ALL")
 
@@ -86,7 +86,7 @@ class Control(NamedTuple):
         return {self.key: value} if self.keys is None else self.keys(value)
 
 
-def interactive(plan: BaseDescription) -> "ipywidgets.VBox":
+def interactive(plan: BaseDescription) -> ipywidgets.VBox:
     """Return sliders for the load and the sizes of a plan, with its cost, headroom and evaluation below them.
 
     The checks and the cost update immediately. The headroom and the advice update once the sliders stop moving.
@@ -112,7 +112,7 @@ def interactive(plan: BaseDescription) -> "ipywidgets.VBox":
     >>> plan = Plan.of(workload={"rate": 1000}, cluster={"nodes": 3, "capacity": 2000})
     >>> interactive(plan)  # doctest: +SKIP
     """
-    import ipywidgets as widgets  # lazy import: it is an optional dependency
+    import ipywidgets as widgets  # an optional dependency
 
     widget_style = {"style": {"description_width": "9rem"}, "layout": widgets.Layout(width="32rem", max_width="98%")}
     plan_controls = list(controls(plan))
@@ -250,10 +250,7 @@ def _machine_names(design: Design) -> list[str]:
     return names if design.machine in names else [design.machine, *names]
 
 
-def _system_controls(plan: "SystemDescription") -> Iterator[Control]:
-    from ..system_model.sizes import file_key  # lazy import: most plans describe one cluster
-    from ..system_model.store_component import StoreRules
-
+def _system_controls(plan: SystemDescription) -> Iterator[Control]:
     system = plan.system
     model = plan._model
 

@@ -172,7 +172,7 @@ def key_lines(text: str) -> dict[str, int]:
         for statement in statements:
             try:
                 keys = dict(flattened(tomllib.loads(statement)))
-            except (ValueError, RecursionError):  # a value that goes on in the next line
+            except ValueError, RecursionError:  # a value that goes on in the next line
                 continue
             line_by_key |= {key: line_number for key in keys if key not in line_by_key}
     return line_by_key
@@ -182,6 +182,6 @@ def line_of(path: Path, keys: Iterable[str]) -> int:
     """Return the line of the first of some keys that a file has, or else its first line."""
     try:
         line_by_key = key_lines(toml_text(path.read_bytes(), path)) if path.is_file() else {}
-    except (InputError, OSError):
+    except InputError, OSError:
         return 1
     return next((line_by_key[key] for key in map(canonical_key, keys) if key in line_by_key), 1)

@@ -37,7 +37,7 @@ class Version:
     @classmethod
     def read(
         cls, path: Path, overrides: Mapping[str, Any] | None = None, kept: Mapping[KeyPath, Any] = FrozenMapping({})
-    ) -> "Version":
+    ) -> Version:
         """Read and evaluate a plan, as if its file still had the `kept` keys.
 
         The passing of an event's date does not make the plan invalid.
@@ -49,7 +49,7 @@ class Version:
         plan = plan_of_file(path, tables, overrides)
         return cls(plan, plan.evaluate(), past_events)
 
-    def with_values(self, values: Mapping[str, Any]) -> "Version":
+    def with_values(self, values: Mapping[str, Any]) -> Version:
         """Return the version with some values of its plan changed."""
         plan = self.plan._with_values(values)
         return replace(self, plan=plan, evaluation=plan.evaluate())

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from ..._planner.checks import Check, Target, holds, without_cost
 from ..._planner.headroom import MAX_FACTOR, headroom
@@ -25,8 +25,6 @@ SURVIVAL_TRIALS = 4
 
 RECOMPUTATION_MARGIN = 1 + 1e-9
 """Keeps a figure that has passed within its own limit when it is computed again."""
-
-Model = TypeVar("Model", bound=MeasuredSystem)
 
 
 class Confirmation(NamedTuple):
@@ -52,7 +50,7 @@ class _Finding(NamedTuple):
     unconfirmed: list[str]
 
 
-def with_corrections(model: Model, corrections: Corrections) -> Model:
+def with_corrections[Model: MeasuredSystem](model: Model, corrections: Corrections) -> Model:
     """Return a model with other corrections; itself if it has them."""
     system = model.system
     return (

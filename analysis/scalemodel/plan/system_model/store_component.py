@@ -117,7 +117,7 @@ class StoreRules:
         )
         return Model(split_further(self.design), workload).under(rate, lost or None)
 
-    def behind(self, reads: Sequence[MissedCaches]) -> "StoreRules":
+    def behind(self, reads: Sequence[MissedCaches]) -> StoreRules:
         """Return the store with the popularity of the reads that some caches let through."""
         earlier_caches = tuple((share, self._hit_ratios(caches)) for share, caches in reads)
         if not any(hit_ratios for _, hit_ratios in earlier_caches):
@@ -174,7 +174,7 @@ class StoreRules:
         """The regions of the store, in its own order."""
         return list(self.design.regions)
 
-    def called_from(self, region: int) -> "StoreRules":
+    def called_from(self, region: int) -> StoreRules:
         """Return the store with the latencies for callers in one of its regions."""
         return self if region == self._caller_region else replace(self, _caller_region=region)
 
@@ -189,7 +189,7 @@ class StoreRules:
         )
         return read, write
 
-    def with_nodes(self, nodes: int) -> "StoreRules":
+    def with_nodes(self, nodes: int) -> StoreRules:
         """Return the store with another number of nodes."""
         design = self.design
         if self.spreads_to and design.placing.everywhere:  # its replicas follow the nodes, and set no minimum
@@ -198,7 +198,7 @@ class StoreRules:
             return replace(self, design=choose(design, zones=min(self.spreads_to, nodes), nodes=nodes))
         return replace(self, design=replace(design, nodes=nodes))
 
-    def faster(self, times: float) -> "StoreRules":
+    def faster(self, times: float) -> StoreRules:
         """Return the store with its node capacity multiplied; unchanged if the provider sets the capacity."""
         if self.design.placing.partition:
             return self

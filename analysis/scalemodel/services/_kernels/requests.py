@@ -9,9 +9,9 @@ from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy from numba import types
 
 from scalemodel._base.jit import bare, in_loop, instructions, kernel
-from scalemodel._base.lazy import types
 from scalemodel.latency._kernels.draws import STEP, mixed, quantile
 from scalemodel.resilience._kernels.events import pop, push
 

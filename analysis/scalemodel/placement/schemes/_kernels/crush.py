@@ -16,9 +16,9 @@ devices : int64[devices, 2]
 """
 
 import numpy as np
+lazy from numba import types
 
 from scalemodel._base.jit import helper, inlined, instructions, kernel
-from scalemodel._base.lazy import types
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
 U32 = np.uint32

@@ -25,6 +25,7 @@ from ..state.key_availability import (
     worst_loss,
     yearly_unavailability,
 )
+lazy from ....availability.many_keys import set_downtimes
 
 DEFAULT_PAGE_READS = 20
 
@@ -80,8 +81,6 @@ def downtime_of_keys(design: Design, side: str, keys: int, *, can_leave: bool) -
 
 def _of_side(design: Design, side: str, failovers: float, page_reads: int, *, can_leave: bool) -> Downtimes | None:
     """Return the downtimes of "read" or "write", given the share of the time that one key waits for failovers."""
-    from ....availability.many_keys import set_downtimes  # imported here because it is slow to import
-
     failures = design.risks.failures
     assert failures is not None
     assert isinstance(failures.node, float)

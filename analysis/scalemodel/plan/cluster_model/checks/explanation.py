@@ -5,9 +5,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ...._base.mapping import without_none
 from ....cluster import ClusterLatency
 from ....display import Shown, axes, format_share, html_table, plot_text, text_table
@@ -56,7 +57,7 @@ class Explanation(Shown):
         value = measure.text(self.steps[-1][1])
         return joined(f"The {measure.words} is {value}", self._when, cause and f"(largest contribution: {cause})")
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row for each cause, in base units.
 
         The columns are ``cause``, ``value`` (with this cause and all earlier ones) and ``adds`` (the change from the
@@ -67,7 +68,7 @@ class Explanation(Shown):
         return frame
 
     @property
-    def _formatted(self) -> "pd.DataFrame":
+    def _formatted(self) -> pd.DataFrame:
         frame = self.to_frame()
         format_value = MEASURES[self.target].text
         is_availability = self.target == "availability"  # its format would round a small loss to zero
@@ -80,7 +81,7 @@ class Explanation(Shown):
     def __str__(self) -> str:
         return f"{self.title}\n{text_table(self._formatted)}"
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw how the number builds up."""
         ax = axes(ax)
         names, values = zip(*self.steps, strict=True)

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Self
+from typing import Any, Literal, NamedTuple, Self
 
 from ...._sweeps.pickled import OfOneRelease
 from ....cache.observed_hits import ObservedHits
@@ -11,9 +11,7 @@ from ....stores.resources import NETWORK_EFFICIENCY, CpuCost
 from ....workload.model import EarlierCaches
 from ...machines.catalogue import MachineType
 from .machine_families import architecture_of, family_of, generation_of, is_successor
-
-if TYPE_CHECKING:
-    from ....measured.sampled_week import SampledWeek
+lazy from ....measured.sampled_week import SampledWeek
 
 CorrectionKind = Literal["factor", "surplus", "value"]
 
@@ -42,12 +40,12 @@ class SampledValue(float):
     source: str
     text: str
     warning: str
-    week: "SampledWeek | None"
+    week: SampledWeek | None
     fixed_share = 0.0
     named_unit = 1.0
 
     def __new__(
-        cls, value: float, source: str = "", text: str = "", warning: str = "", week: "SampledWeek | None" = None
+        cls, value: float, source: str = "", text: str = "", warning: str = "", week: SampledWeek | None = None
     ) -> Self:
         """Return the number with its explanation."""
         number = super().__new__(cls, value)
@@ -254,7 +252,7 @@ class Calibration(OfOneRelease):
         correction = self.of(resource)
         return correction.amount if correction is not None and correction.kind == "value" else None
 
-    def without(self, resources: Collection[str]) -> "Calibration":
+    def without(self, resources: Collection[str]) -> Calibration:
         """Return the calibration with all of its corrections in force, except those of some resources."""
         corrections = sorted(self.corrections + self.dropped, key=lambda correction: correction.resource)
         return replace(

@@ -3,13 +3,14 @@
 import math
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
-from typing import TYPE_CHECKING, Self
+from typing import Self
 
 from ....cluster.hedged_reads import CORRELATION, ReadHedge
 from .extra_calls import CallLoad
+lazy from ....resilience import Policy, Resilience4j, Retries, TokenBudget
+lazy from ....resilience.recovery import recovery_time
 
-if TYPE_CHECKING:  # slow to import, and most plans do not need it
-    from ....resilience import Policy
+type LazyPolicy = Policy  # in a field, the name itself would be imported at once
 
 STALL = 10.0
 """Seconds of an outage, such as a failover or the restart of a switch."""
@@ -43,7 +44,7 @@ class Clients:
         The load of hedges and retries. By default, it follows from the latency.
     """
 
-    policy: "Policy"
+    policy: LazyPolicy
     processes: int | None = None
     _counts_timeouts: bool = field(default=True, repr=False)
     _correlation: float = field(default=CORRELATION, repr=False)
@@ -67,15 +68,11 @@ class Clients:
     @property
     def with_budget(self) -> Self:
         """The same clients with a retry budget as in the AWS SDKs."""
-        from ....resilience import TokenBudget
-
         return replace(self, policy=replace(self.policy, budget=TokenBudget()))
 
     @property
     def with_breaker(self) -> Self:
         """The same clients with a circuit breaker that tries again after 5 seconds."""
-        from ....resilience import Resilience4j
-
         return replace(self, policy=replace(self.policy, breaker=Resilience4j(wait=5.0)))
 
     def after_stall(self, servable: float, rate: float, service: float, stall: float = STALL) -> tuple[float, str]:
@@ -95,15 +92,11 @@ class Clients:
 
 def default_clients() -> Clients:
     """Return the clients of a plan without [clients], modelled on the defaults of cloud SDKs."""
-    from ....resilience import Policy, Retries
-
     return Clients(Policy(timeout=DEFAULT_TIMEOUT, retries=Retries(DEFAULT_ATTEMPTS)))
 
 
 def single_attempt_clients() -> Clients:
     """Return the clients of an empty table [clients]."""
-    from ....resilience import Policy
-
     return Clients(Policy(timeout=DEFAULT_TIMEOUT), _counts_timeouts=False)
 
 
@@ -116,8 +109,6 @@ def rounded_arguments(servable: float, rate: float, service: float) -> tuple[flo
 def _recovery_time(
     clients: Clients, servable_rate: float, rate: float, service_time: float, stall_seconds: float
 ) -> tuple[float, str]:
-    from ....resilience.recovery import recovery_time
-
     if rate >= servable_rate:
         return math.inf, "The nodes are overloaded even without an outage"
     policy = clients.policy

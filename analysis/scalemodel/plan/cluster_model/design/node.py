@@ -107,7 +107,7 @@ class Node:
         read, write = cost.at(object_bytes)
         return (1 - self.write_share) * read + self.write_share * write
 
-    def speed_over(self, other: "Node", placing: Placing, object_bytes: float) -> float:
+    def speed_over(self, other: Node, placing: Placing, object_bytes: float) -> float:
         """Return the operations per second of this node as a multiple of those of another."""
         ratio = (self.cores(placing) or 1) / (other.cores(placing) or 1)
         cost = self.cpu_cost(placing)
@@ -240,7 +240,7 @@ class Node:
             return _at_most(class_limit, machine.volume_bandwidth)
         return _at_most(machine.volume_bandwidth, machine.volume.max_bandwidth)
 
-    def on_machine(self, machine: MachineType, placing: Placing) -> "Node":
+    def on_machine(self, machine: MachineType, placing: Placing) -> Node:
         """Return the node on another machine, at its list price.
 
         A given figure stays only as far as the machine has as much. The design then meets its targets whether or not

@@ -2,13 +2,12 @@
 
 from dataclasses import dataclass, replace
 from functools import lru_cache
-from typing import TYPE_CHECKING
 
 from ....errors import InputError
 from ....failures import FAILOVERS_PER_YEAR, Failures
+lazy from ....consensus import RaftElection, election_downtime
 
-if TYPE_CHECKING:  # slow to import, and most answers do not need it
-    from ....consensus import RaftElection
+type LazyRaftElection = RaftElection  # in a field, the name itself would be imported at once
 
 
 @dataclass(frozen=True)
@@ -34,7 +33,7 @@ class Risks:
     failures: Failures | None = None
     failures_per_year: float | None = None
     repair: float | None = None
-    election: "RaftElection | None" = None
+    election: LazyRaftElection | None = None
     errors: float = 0.0
     failovers_per_year: float = FAILOVERS_PER_YEAR
 
@@ -44,8 +43,6 @@ class Risks:
 
 
 @lru_cache(maxsize=64)
-def election_time(election: "RaftElection") -> float:
+def election_time(election: RaftElection) -> float:
     """Return the mean seconds from the failure of a leader to the first commit of its successor."""
-    from ....consensus import election_downtime
-
     return election_downtime(replace(election, until="commit"), trials=20_000).mean

@@ -79,7 +79,7 @@ class Space:
             object.__setattr__(self, "machine", _matching_machines(self.machine, self.prices, self.design))
 
     @classmethod
-    def of(cls, design: "Design | Space", **choices: Any) -> "Space":
+    def of(cls, design: Design | Space, **choices: Any) -> Space:
         """Return a space around a design, or a copy of a space with other choices.
 
         Parameters

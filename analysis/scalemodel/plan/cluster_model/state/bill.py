@@ -56,7 +56,7 @@ class Bill:
         """Whether the price of a node is a guess, because the plan names neither a price nor a machine."""
         return ASSUMED_PRICE in self.basis
 
-    def scaled(self, factor: float) -> "Bill":
+    def scaled(self, factor: float) -> Bill:
         """Return the bill for a multiple of the time, or for several equal clusters."""
         return Bill({part: factor * cost for part, cost in self.parts.items()}, self.unpriced, self.basis)
 

@@ -13,6 +13,7 @@ from ....cache.observed_hits import CacheUse, ObservedHits
 from ....workload import ObjectSize, Popularity, Workload
 from ....workload.traced import Traced
 from ..design.design import Cache, Design
+lazy from ....cache.traced_hits import replayed_hits
 
 MAX_OBJECTS_IN_CLIENT = 1000
 """The most keys that each client can cache."""
@@ -91,8 +92,6 @@ def cache_hits(load: CacheLoad, observed: ObservedHits | None) -> CheResult:
         "object_size": size,
     }
     if isinstance(popularity, Traced):
-        from ....cache.traced_hits import replayed_hits  # imported on use: most plans have no trace
-
         return replayed_hits(popularity, cache.size, cache.policy, rate=rate, overhead=overhead, **behaviour)
     objects = min(load.objects, popularity.n)
     per_object = 1.0 if size is None else size.mean()  # the formulas count only the bytes of the values

@@ -7,7 +7,7 @@ import math
 from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import compress
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -24,12 +24,11 @@ from ....topology import Topology
 from ....units import years
 from ..design.design import Design, even_tables
 from ..design.failures import Lost, after_losses, losses
+lazy from ....availability import SystemUnavailability, unavailability
+lazy from ....quorum import Expression, Node, choose
+lazy from ....quorum.expression import gate
 
-if TYPE_CHECKING:
-    from ....availability import SystemUnavailability
-    from ....quorum import Expression
-
-T = TypeVar("T")
+type LazySystemUnavailability = SystemUnavailability  # in a field, the name itself would be imported at once
 
 MAX_EXACT_VOTERS = 15
 """More voters are counted by zone, because the exact sum takes seconds for hundreds of them."""
@@ -61,7 +60,7 @@ class QuorumLoss(NamedTuple):
     read: float
     write: float
     client: int
-    causes: "SystemUnavailability | None"
+    causes: LazySystemUnavailability | None
     shard: int
 
 
@@ -254,10 +253,6 @@ def _quorum_loss(
     design: Design, cluster: Cluster, shard: int, client: int, *, extra_node_fails: bool, can_leave: bool
 ) -> QuorumLoss:
     """Return how often the quorums of one shard are missing for the clients of one region."""
-    from ....availability import unavailability  # imported here because they are slow to import
-    from ....quorum import Node, choose
-    from ....quorum.expression import gate
-
     failures = design.risks.failures
     assert failures is not None
     table = cluster.nodes
@@ -371,10 +366,6 @@ def _refusal_probability(
     if not tables.all_or_none:
         return 0.0
     assert failures is not None
-    from ....availability import unavailability
-    from ....quorum import Node, choose
-    from ....quorum.expression import gate
-
     cluster = after_losses(tables, losses(design, lost))[0]
     worst_shard = _worst_shard(cluster)
     names = _node_names(tables, topology)
@@ -418,7 +409,7 @@ def _worst_shard(cluster: Cluster) -> Ints:
     return members[np.lexsort((-max_in_one_zone, cluster.up.sum(axis=1)))[0]]
 
 
-def _required_quorums(
+def _required_quorums[T](
     cluster: Cluster, route: Route, nodes: Sequence[T], region: Ints, client: int, home: int | None
 ) -> Iterator[tuple[int, list[T]]]:
     """Yield how many of which nodes must be up for a request from a region. A leader cannot leave its `home`."""
@@ -471,5 +462,5 @@ def _sample_across_zones(block: Ints, zone: Ints) -> list[int]:
     return list(dict.fromkeys([*first_of_each_zone, *block]))[:MAX_NODES_PER_BLOCK]
 
 
-def _has_enough_nodes(quorums: "list[tuple[int, list[Expression]]]") -> bool:
+def _has_enough_nodes(quorums: list[tuple[int, list[Expression]]]) -> bool:
     return all(count <= len(nodes) for count, nodes in quorums)

@@ -6,7 +6,9 @@ from collections.abc import Collection, Iterator, Mapping
 from textwrap import wrap
 from typing import Any
 
-from ...._base.lazy import Axes
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.patches import Rectangle
+
 from ....display import PALETTE, axes, format_share, plot_text
 from ....services.components import System
 
@@ -38,9 +40,7 @@ def depths(system: System) -> dict[str, int]:
     return depth
 
 
-def draw(
-    title: str, system: System, utilisations: Mapping[str, float], busiest: str, ax: "Axes | None" = None
-) -> "Axes":
+def draw(title: str, system: System, utilisations: Mapping[str, float], busiest: str, ax: Axes | None = None) -> Axes:
     """Draw the calls and the utilisation of each component; the busiest has a thick frame."""
     depth = depths(system)
     levels = [[name for name in system.parts if depth[name] == level] for level in sorted(set(depth.values()))]
@@ -124,8 +124,6 @@ def _fit_label(name: str, box_points: float) -> tuple[float, str]:
 
 
 def _box(x: float, y: float, width: float, face: str, edge: str, line_width: float):  # type: ignore[no-untyped-def]
-    from matplotlib.patches import Rectangle  # lazy import: matplotlib is slow to load
-
     return Rectangle(
         (x, y),
         width,

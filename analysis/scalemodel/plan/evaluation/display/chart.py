@@ -2,7 +2,8 @@
 
 from collections.abc import Sequence
 
-from ...._base.lazy import Axes
+lazy from matplotlib.axes import Axes
+
 from ....display import PALETTE, axes, plot_text
 from . import table
 from .table import TableEntry
@@ -31,7 +32,7 @@ def _short_label(name: str) -> str:
     return plot_text(name if len(name) <= MAX_LABEL_LENGTH else f"{name[: MAX_LABEL_LENGTH - 1]}…")
 
 
-def overview(title: str, rows: Sequence[Sequence[TableEntry]], ax: "Axes | None" = None) -> "Axes":
+def overview(title: str, rows: Sequence[Sequence[TableEntry]], ax: Axes | None = None) -> Axes:
     """Draw a bar for each target and situation of a table that has a column for each target."""
     (_, _, *targets), *body = rows
     groups = [[(row[0].text, row[column]) for row in body if row[column].text] for column in range(2, 2 + len(targets))]

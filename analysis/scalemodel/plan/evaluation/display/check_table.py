@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import product
-from typing import TypeVar
 
 from ...._base.terminal import WIDTH, wrap
 from ...._planner.checks import Check
@@ -13,8 +12,6 @@ from ...._planner.situations import Situation
 from ...wording.text import counted, joined
 from .table import MET_MARK, MISSED_MARK, WARNING_MARK, TableEntry, entry_of, padded_lines, text_of
 from .wording import Wording
-
-Row = TypeVar("Row")
 
 MAX_ROWS = 10
 """A longer table keeps the rows that miss a target or come closest to one."""
@@ -175,7 +172,7 @@ def _urgency(checks: Sequence[Check]) -> tuple[bool, bool, float]:
     return any(check.missed for check in checks), bool(binding_checks), max_used
 
 
-def _most_urgent(rows: Sequence[Row], urgencies: Sequence[tuple[bool, bool, float]], max_rows: int) -> list[Row]:
+def _most_urgent[Row](rows: Sequence[Row], urgencies: Sequence[tuple[bool, bool, float]], max_rows: int) -> list[Row]:
     """Return the most urgent rows in their own order. A single row is never left out, as saying so takes a line."""
     if len(rows) <= max_rows + 1:
         return list(rows)

@@ -5,7 +5,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from ...._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base.terminal import wrap
 from ....display import PALETTE, Shown, axes, format_share, plot_text
 from ...cluster_model.checks.measurements import MeasuredCluster
@@ -91,7 +93,7 @@ class ResourceUse(Shown):
             for use in self.uses
         ]
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row for each component, situation and resource.
 
         The columns are ``component``, ``situation``, ``resource`` and ``utilisation`` (a fraction).
@@ -99,7 +101,7 @@ class ResourceUse(Shown):
         return pd.DataFrame(self.to_rows())
 
     @property
-    def in_words(self) -> "pd.DataFrame":
+    def in_words(self) -> pd.DataFrame:
         """The highest utilisation of each resource, as a formatted table."""
         rows = [(self._name(use), _share(use), format_share(use.limit), use.label) for use in self.highest]
         return pd.DataFrame(rows, columns=["resource", "utilisation", "limit", "situation"])
@@ -120,7 +122,7 @@ class ResourceUse(Shown):
             lines.append(wrap(use.label, line_prefix, " " * len(line_prefix)) or line_prefix.rstrip())
         return "\n".join(lines)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw a bar for each resource, with a mark at its limit."""
         uses = self.highest
         ax = axes(ax, height=1.2 + 0.3 * len(uses))

@@ -4,9 +4,11 @@ import math
 from collections.abc import Sequence
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib import dates
+lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ....display import PALETTE, axes, plot_text
 from ....errors import InputError
 from ....units import days
@@ -28,7 +30,7 @@ MAX_BRIDGED_STEPS = 3.5
 """The line is interrupted between samples that are further apart."""
 
 
-def plot_samples(checks: Sequence[SampleCheck], key: str | None, ax: "Axes | None") -> "Axes":
+def plot_samples(checks: Sequence[SampleCheck], key: str | None, ax: Axes | None) -> Axes:
     """Draw the samples of a key; by default, of the first that contradicts the plan."""
     if not checks:
         raise InputError("the plan has no samples to draw: pass observed.rate and a measurement as Series with times")
@@ -40,9 +42,7 @@ def plot_samples(checks: Sequence[SampleCheck], key: str | None, ax: "Axes | Non
     return _draw(by_key[short_key], ax)
 
 
-def _draw(check: SampleCheck, ax: "Axes | None") -> "Axes":
-    from matplotlib import dates
-
+def _draw(check: SampleCheck, ax: Axes | None) -> Axes:
     ax = axes(ax)
     week = check.week
     measured = week.measured[week.days_of(week.measured) < check.days_covered]
@@ -78,7 +78,7 @@ def _draw(check: SampleCheck, ax: "Axes | None") -> "Axes":
     return ax
 
 
-def _draw_levels(check: SampleCheck, ax: "Axes", highest_sample: float) -> None:
+def _draw_levels(check: SampleCheck, ax: Axes, highest_sample: float) -> None:
     """Draw the peak and the limit, with their labels on the sides that face away from each other."""
     levels = [("planned\npeak" if check.peak_share < 1 else "reading", check.peak_value, ":")]
     if check.limit <= MAX_LIMIT_OVER_SAMPLES * highest_sample:
@@ -91,7 +91,7 @@ def _draw_levels(check: SampleCheck, ax: "Axes", highest_sample: float) -> None:
     ax.set_ylim(0, 1.3 * ax.dataLim.ymax)  # room for the legend
 
 
-def _with_breaks(values: "pd.Series", step: float, max_steps: float = MAX_BRIDGED_STEPS) -> "pd.Series":
+def _with_breaks(values: pd.Series, step: float, max_steps: float = MAX_BRIDGED_STEPS) -> pd.Series:
     """Return a Series with a missing value in each gap."""
     times = pd.DatetimeIndex(values.index)
     is_before_gap = (times[1:] - times[:-1]).total_seconds() > max_steps * step

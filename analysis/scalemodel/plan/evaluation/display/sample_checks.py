@@ -4,11 +4,11 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
+lazy import pandas as pd
 
-from ...._base.lazy import pd
 from ....display import format_bytes, format_count, format_share, format_time
 from ....units import days, hours
 from ...cluster_model.state.corrections import LATENCY_KEYS
@@ -16,9 +16,9 @@ from ...cluster_model.state.resources import OBSERVED_KEYS
 from ...cluster_model.state.state import p99_seconds
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...wording.text import joined, listed
+lazy from ....measured.sampled_week import SampledWeek
 
-if TYPE_CHECKING:
-    from ....measured.sampled_week import SampledWeek
+type LazySampledWeek = SampledWeek  # in a field, the name itself would be imported at once
 
 MEASUREMENT_NAMES = {
     "cpu": "CPU",
@@ -58,7 +58,7 @@ class SampleCheck:
 
     component: CalibratedComponent
     key: str
-    week: "SampledWeek"
+    week: LazySampledWeek
     peak_ratio: float
     planned_value: float | None
     target: float | None
@@ -93,7 +93,7 @@ class SampleCheck:
         return abs(math.log(self.planned_value / self.week.reading(self.key))) > math.log(MAX_EQUAL_RATIO)
 
     @cached_property
-    def excess(self) -> "pd.Series":
+    def excess(self) -> pd.Series:
         """The samples that contradict the plan. A limit that the peak itself exceeds is left to the verdict."""
         planned_peak_value = self.week.expected(self.key, self.peak_ratio * self.week.reading("rate"))
         limit = self.limit if planned_peak_value <= self.limit else math.inf
@@ -211,7 +211,7 @@ def sample_warnings(checks: Sequence[SampleCheck]) -> list[str]:
     return excesses + rises
 
 
-def _usual_periods(excess: "pd.Series", week: "SampledWeek") -> tuple[str, "pd.Series"]:
+def _usual_periods(excess: pd.Series, week: SampledWeek) -> tuple[str, pd.Series]:
     """Name the periods of the day with the highest excess, and return the samples in them.
 
     Hours with an excess on a single day count only if no hour has one on two days.

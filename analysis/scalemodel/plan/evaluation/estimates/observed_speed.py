@@ -4,7 +4,7 @@ import math
 from collections.abc import Callable
 from functools import partial
 
-from ...._planner.interface import M
+from ...._planner.interface import CapacityModel
 from ....cluster.resources import ResourceDemand
 from ...cluster_model.checks.measurements import MeasuredCluster
 from ...cluster_model.design.calibration import Calibration
@@ -25,7 +25,7 @@ MAX_CERTAIN_CPU_RISE = 2.0
 """Multiple of the observed CPU up to which the cost of a request counts as measured."""
 
 
-def family_variation(with_speed: Callable[..., M], *, is_in_use: bool) -> Variation[M]:
+def family_variation[M: CapacityModel](with_speed: Callable[..., M], *, is_in_use: bool) -> Variation[M]:
     """Return the variation of the speed on another family, given the function that multiplies it by `speed`."""
     slow, fast = (
         End[M](f"{speed:g} times the speed per vCPU", partial(with_speed, speed=speed)) for speed in FAMILY_SPEED_RANGE
@@ -42,19 +42,19 @@ def family_variation(with_speed: Callable[..., M], *, is_in_use: bool) -> Variat
     )
 
 
-def lower_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
+def lower_load_variation[M: CapacityModel](slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a lower load, given the function that applies `slowdown`."""
     end = End(f"{RISE_PER_DOUBLING} more CPU time at half the load", slowed)
     return Variation("cpu", None, end, subject="the CPU time per request at a lower load", premise=SAME_CPU_TIME)
 
 
-def higher_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
+def higher_load_variation[M: CapacityModel](slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a higher load, given the function that applies `busy_slowdown`."""
     end = End(f"{RISE_PER_DOUBLING} more CPU time at twice the load", slowed)
     return Variation("cpu", None, end, subject="the CPU time at a higher load", premise=SAME_CPU_TIME)
 
 
-def stated_times_variation(slowed: Callable[[M], M]) -> Variation[M]:
+def stated_times_variation[M: CapacityModel](slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of a store with stated CPU times, given the function that applies `stated_slowdown`."""
     return Variation(
         "cpu",

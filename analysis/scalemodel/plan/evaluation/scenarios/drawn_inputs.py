@@ -3,17 +3,14 @@
 import math
 from bisect import bisect_left
 from fnmatch import fnmatchcase
-from typing import TYPE_CHECKING
 
 import numpy as np
+lazy import scipy
 
 from ...._base.arrays import Floats
-from ...._base.lazy import scipy
 from ....streams import stream
 from .sample_points import accepts, takes_whole_numbers
-
-if TYPE_CHECKING:
-    from ...file.descriptions.cluster_description import ClusterDescription
+lazy from ...file.descriptions.cluster_description import ClusterDescription
 
 SHARE_KEYS = (
     *("*.read_fraction", "workload.hottest", "workload.popularity.hot_*", "workload.hot_keys.*", "tables.*.share"),
@@ -29,7 +26,7 @@ LOAD_KEYS = ("workload.rate", "workload.peak", "workload.growth")
 """Keys that allow any value above their minimum."""
 
 
-def draw_inputs(plan: "ClusterDescription", count: int, seed: int) -> dict[str, Floats]:
+def draw_inputs(plan: ClusterDescription, count: int, seed: int) -> dict[str, Floats]:
     """Draw the uncertain inputs of a plan independently. Plans with the same inputs get the same values."""
     sobol = scipy.stats.qmc.Sobol(len(plan.uncertain), rng=stream(seed))
     uniforms = sobol.random(2 ** math.ceil(math.log2(count)))[:count]
@@ -39,7 +36,7 @@ def draw_inputs(plan: "ClusterDescription", count: int, seed: int) -> dict[str, 
     }
 
 
-def _valid_values(plan: "ClusterDescription", key: str, values: Floats) -> Floats:
+def _valid_values(plan: ClusterDescription, key: str, values: Floats) -> Floats:
     """Round the values of a count, and replace those that the plan would refuse by the nearest that it accepts."""
     if key in LOAD_KEYS:
         return np.maximum(values, 1.0) if key == "workload.peak" else values
@@ -56,7 +53,7 @@ def _valid_values(plan: "ClusterDescription", key: str, values: Floats) -> Float
     return np.clip(values, lowest, highest)
 
 
-def _first_accepted(plan: "ClusterDescription", key: str, values: list[float]) -> float:
+def _first_accepted(plan: ClusterDescription, key: str, values: list[float]) -> float:
     """Return the first value that a plan accepts, of values that approach the median."""
     values = [*values, plan.uncertain[key].p50]
     if accepts(plan, key, values[0]):

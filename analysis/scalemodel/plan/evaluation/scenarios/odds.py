@@ -4,19 +4,18 @@ import math
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
 from ...._base.arrays import Floats
-from ...._base.lazy import Axes, pd
 from ....display import Shown, axes, format_share
 from ...cluster_model.checks.situations import cannot_lose
 from .scenarios import Scenarios, round_up_nodes
-
-if TYPE_CHECKING:
-    from ...file.descriptions.cluster_description import ClusterDescription
+lazy from ...file.descriptions.cluster_description import ClusterDescription
 
 DEFAULT_SCENARIO_COUNT = 512
 
@@ -33,11 +32,11 @@ class Odds(Shown):
         The plan's node count.
     """
 
-    scenarios: Mapping[str, "np.ndarray[Any, Any]"]
+    scenarios: Mapping[str, np.ndarray[Any, Any]]
     nodes: int
 
     @cached_property
-    def table(self) -> "pd.DataFrame":
+    def table(self) -> pd.DataFrame:
         """A DataFrame with one row per scenario.
 
         It has a column for each uncertain input, such as ``workload.rate``, in base units. ``broken`` is the name of
@@ -84,7 +83,7 @@ class Odds(Shown):
         count = len(self._needed)
         return f"All targets are met in {met_share} of {count:,} scenarios, and {nodes_clause} in 95% of them"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the nodes that meet all targets in some shares of the scenarios.
 
         Returns
@@ -96,7 +95,7 @@ class Odds(Shown):
         shares = [0.05, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99]
         return pd.DataFrame({"share_of_worlds": shares, "nodes": [self.nodes_for(share) for share in shares]})
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the probability of meeting all targets over the node count.
 
         Parameters
@@ -118,7 +117,7 @@ class Odds(Shown):
         return ax
 
 
-def simulate_scenarios(plan: "ClusterDescription", worlds: int = DEFAULT_SCENARIO_COUNT, seed: int = 0) -> Odds:
+def simulate_scenarios(plan: ClusterDescription, worlds: int = DEFAULT_SCENARIO_COUNT, seed: int = 0) -> Odds:
     """Evaluate a plan in many scenarios, drawing each uncertain input independently and reproducibly.
 
     Parameters
@@ -150,7 +149,7 @@ def simulate_scenarios(plan: "ClusterDescription", worlds: int = DEFAULT_SCENARI
     return odds_of(Scenarios.of(plan, worlds, seed))
 
 
-def odds_at_horizon(plan: "ClusterDescription") -> Odds:
+def odds_at_horizon(plan: ClusterDescription) -> Odds:
     """Evaluate a plan at its horizon, in the default scenarios of `simulate_scenarios`."""
     return odds_of(Scenarios.of(plan, DEFAULT_SCENARIO_COUNT).at_horizon())
 
@@ -171,7 +170,7 @@ def odds_of(scenarios: Scenarios) -> Odds:
     return Odds(table, design.nodes)
 
 
-def missed_targets(scenarios: Scenarios) -> "np.ndarray[Any, Any]":
+def missed_targets(scenarios: Scenarios) -> np.ndarray[Any, Any]:
     """Return the name of the target that the plan misses most in each scenario; empty where it meets all."""
     design = scenarios.plan.design
     uses = scenarios.uses(scenarios.designs()) | {"disk": scenarios.disk(design), "cost": scenarios.cost_use({})}

@@ -8,16 +8,16 @@ import math
 from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass
 from itertools import product
-from typing import TYPE_CHECKING, Self
+from typing import Self
 
 import numpy as np
 from numpy.typing import ArrayLike
 
 from ...._base.arrays import Floats
 from ....errors import BAD_INPUT
+lazy from ...file.descriptions.cluster_description import ClusterDescription
 
-if TYPE_CHECKING:
-    from ...file.descriptions.cluster_description import ClusterDescription
+type LazyClusterDescription = ClusterDescription  # in a field, the name itself would be imported at once
 
 QUANTILES = (0.0, 0.02, 0.1, 0.28, 0.5, 0.72, 0.9, 0.98, 1.0)
 """Where a single input is sampled."""
@@ -34,7 +34,7 @@ POLYNOMIAL_POINTS = np.array([0, 1, -1, 0.5, -0.5, 0.8])
 LOGIT_OFFSET = 0.05
 """Added to the shares of reads and of writes before their logarithms are taken, as either can be 0."""
 
-Regime = Callable[["ClusterDescription"], Hashable]
+type Regime = Callable[[ClusterDescription], Hashable]
 """Returns a value that differs between two plans if a result jumps between them."""
 
 
@@ -48,11 +48,11 @@ class SamplePoints:
     weights : float64[scenarios, plans]
     """
 
-    plans: "tuple[ClusterDescription, ...]"
+    plans: tuple[LazyClusterDescription, ...]
     weights: Floats
 
     @classmethod
-    def of(cls, plan: "ClusterDescription", drawn: Mapping[str, Floats], count: int, regime: Regime) -> Self:
+    def of(cls, plan: ClusterDescription, drawn: Mapping[str, Floats], count: int, regime: Regime) -> Self:
         """Sample the inputs in `drawn`, each of which has a value in `count` scenarios."""
         if not drawn:
             return cls((plan,), np.ones((count, 1)))
@@ -61,10 +61,10 @@ class SamplePoints:
         return cls._polynomial(plan, drawn)
 
     @classmethod
-    def _piecewise(cls, plan: "ClusterDescription", key: str, values: Floats, regime: Regime) -> Self:
+    def _piecewise(cls, plan: ClusterDescription, key: str, values: Floats, regime: Regime) -> Self:
         distinct_values = np.unique(values)
 
-        def plan_at(position: int) -> "ClusterDescription":
+        def plan_at(position: int) -> ClusterDescription:
             return with_inputs(plan, {key: float(distinct_values[position])})
 
         positions = np.searchsorted(distinct_values, np.quantile(values, QUANTILES, method="nearest"))
@@ -87,7 +87,7 @@ class SamplePoints:
         return cls(tuple(plans[position] for position in sorted(plans)), np.array(weights).T)
 
     @classmethod
-    def _polynomial(cls, plan: "ClusterDescription", drawn: Mapping[str, Floats]) -> Self:
+    def _polynomial(cls, plan: ClusterDescription, drawn: Mapping[str, Floats]) -> Self:
         order = ORDERS.get(len(drawn), 3)
         axes = [_axis(key, values, order) for key, values in drawn.items()]
         powers = np.array(
@@ -118,7 +118,7 @@ class SamplePoints:
         return np.maximum(values @ self.weights.T, 0.0)
 
 
-def takes_whole_numbers(plan: "ClusterDescription", key: str) -> bool:
+def takes_whole_numbers(plan: ClusterDescription, key: str) -> bool:
     """Return whether an uncertain input is a count, such as the clients' processes."""
     median = plan.uncertain[key].p50
     return key.endswith(".objects") or (
@@ -126,7 +126,7 @@ def takes_whole_numbers(plan: "ClusterDescription", key: str) -> bool:
     )
 
 
-def accepts(plan: "ClusterDescription", key: str, value: float) -> bool:
+def accepts(plan: ClusterDescription, key: str, value: float) -> bool:
     """Return whether a plan is valid with a value for one of its uncertain inputs."""
     try:
         with_inputs(plan, {key: value})
@@ -135,7 +135,7 @@ def accepts(plan: "ClusterDescription", key: str, value: float) -> bool:
     return True
 
 
-def with_inputs(plan: "ClusterDescription", values: Mapping[str, float]) -> "ClusterDescription":
+def with_inputs(plan: ClusterDescription, values: Mapping[str, float]) -> ClusterDescription:
     """Return a plan with drawn values. Whole ones become integers, as counts must be."""
     return plan._varied({key: int(value) if value.is_integer() else value for key, value in values.items()})
 

@@ -10,7 +10,7 @@ from bisect import bisect_right
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
 
@@ -36,9 +36,9 @@ from ...forecasting.outlook import plan_outlook
 from .drawn_inputs import draw_inputs
 from .sample_points import SamplePoints
 from .sampled_resources import busiest_resource
+lazy from ...file.descriptions.cluster_description import ClusterDescription
 
-if TYPE_CHECKING:
-    from ...file.descriptions.cluster_description import ClusterDescription
+type LazyClusterDescription = ClusterDescription  # in a field, the name itself would be imported at once
 
 MAX_SIZES_WITHOUT_LATENCY = 7
 """Where latency and the like allow the load of the utilisation limit, they are not computed for some more sizes."""
@@ -81,20 +81,20 @@ class Scenarios:
     array([ 9.,  6.,  6., 12.])
     """
 
-    plan: "ClusterDescription" = field(repr=False)
+    plan: LazyClusterDescription = field(repr=False)
     drawn: Mapping[str, Floats] = field(repr=False)
     load_factor: Floats | float = field(default=1.0, repr=False)
     data_factor: Floats | float = field(default=1.0, repr=False)
 
     @classmethod
-    def of(cls, plan: "ClusterDescription", worlds: int, seed: int = 0) -> "Scenarios":
+    def of(cls, plan: ClusterDescription, worlds: int, seed: int = 0) -> Scenarios:
         """Draw the uncertain inputs independently. Plans with the same inputs get the same scenarios."""
         if not plan.uncertain:
             raise InputError("the plan has no uncertain inputs: write one as { p5 = ..., p50 = ..., p95 = ... }")
         worlds = _check.whole(worlds, "worlds", 1, 2**20)
         return cls(plan, draw_inputs(plan, worlds, seed))
 
-    def at_horizon(self) -> "Scenarios":
+    def at_horizon(self) -> Scenarios:
         """Return the same scenarios at the horizon of the plan, each with its own growth."""
         outlook = plan_outlook(self.plan)
         if outlook is None or not outlook.horizon:
@@ -437,11 +437,11 @@ def _highest(uses: Mapping[str, Floats]) -> Floats:
     return np.max(list(uses.values()), axis=0)
 
 
-def _model_of(plan: "ClusterDescription") -> Model:
+def _model_of(plan: ClusterDescription) -> Model:
     return Model(_with_usable_cache(plan.design, plan.workload), plan.workload)
 
 
-def _missed_targets(plan: "ClusterDescription") -> tuple[tuple[str, bool], ...]:
+def _missed_targets(plan: ClusterDescription) -> tuple[tuple[str, bool], ...]:
     """Return the targets besides utilisation that are missed at peak, each with whether it is missed at any load.
 
     Near the latency of an idle node, the highest rate falls too steeply to be interpolated.

@@ -21,6 +21,7 @@ from ..tables.observed import NOT_SET
 from .cluster_description import CALIBRATOR, TRACE_KEY, guesses_popularity
 from .observed_design import CACHE_SIZE_KEYS, DESIGN_TABLES, LOAD_SHAPE_KEYS, SHORT_CONTEXT, value_of, with_context
 from .observed_drift import NEGLIGIBLE_DRIFT, drifts
+lazy from .system_defaults import overrides_of
 
 KEYS_WITHOUT_CONTEXT = (*LOAD_SHAPE_KEYS, "workload.rate", CONTENTION_KEY)
 """Keys whose change never makes the observed design another one."""
@@ -159,8 +160,6 @@ def context_of_change(
             continue
         values = change
         if component.table:
-            from .system_defaults import overrides_of  # imported on use: most plans describe one cluster
-
             prefix = f"{component.table}."
             component_values = {
                 key.removeprefix(prefix): value for key, value in change.items() if key.startswith(prefix)

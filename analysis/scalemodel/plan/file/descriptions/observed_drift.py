@@ -22,6 +22,7 @@ from ..inputs.editing import edited
 from .calibrating import data_ratio
 from .cluster_description import renewed, with_facts_of
 from .observed_design import value_of
+lazy from .observed_components import renewed_cache
 
 MAX_DRIFT = 0.05
 """Share by which a correction may move without a new observation."""
@@ -41,8 +42,6 @@ def amended(calibration: Calibration, values: Mapping[str, Any], tables: Mapping
     observed = edited(calibration.observation, values)
     if calibration.design_tables:
         return renewed(calibration, {**tables, "observed": observed})
-    from .observed_components import renewed_cache  # imported on use: most plans describe one cluster
-
     return renewed_cache(calibration, observed) if values else calibration  # no other pool has two measurements
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from ....errors import InputError
 from ..inputs.differences import parsed_for_tables, parsed_values, value_text
@@ -14,10 +14,8 @@ from ..inputs.stated_speeds import scaled_keys
 from ..tables.names import canonical_key
 from .cluster_description import by_full_keys
 
-P = TypeVar("P", bound=BaseDescription)
 
-
-def overridden(plan: P, overrides: Mapping[str, Any]) -> tuple[P, dict[str, Any]]:
+def overridden[P: BaseDescription](plan: P, overrides: Mapping[str, Any]) -> tuple[P, dict[str, Any]]:
     """Return a plan as `replace` changes it, and the values by their full names, with those that had to follow."""
     values = plan._by_full_keys(overrides)
     changed = plan._changed(replacing_bound(plan._tables, parsed_values(plan, values)))

@@ -1,13 +1,11 @@
 """Checks that a plan is of the kind that a task needs: one cluster, or a whole system."""
 
-from typing import TYPE_CHECKING, cast
+from typing import cast
 
 from ....errors import InputError
 from ..inputs.editing import BaseDescription
 from .cluster_description import ClusterDescription
-
-if TYPE_CHECKING:
-    from .system_description import SystemDescription
+lazy from .system_description import SystemDescription
 
 
 def only_for_clusters(task: str) -> str:
@@ -22,7 +20,7 @@ def cluster_plan(plan: BaseDescription, task: str, instead: str = "") -> Cluster
     return plan
 
 
-def system_plan(plan: BaseDescription, task: str, instead: str) -> "SystemDescription":
+def system_plan(plan: BaseDescription, task: str, instead: str) -> SystemDescription:
     """Return the plan of a whole system. For one cluster, raise an InputError that says what to do `instead`."""
     if isinstance(plan, ClusterDescription):
         raise InputError(f"{task} needs the plan of a whole system, but this plan has no [requests]: {instead}")

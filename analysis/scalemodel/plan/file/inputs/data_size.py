@@ -25,7 +25,7 @@ class ObjectStorage(NamedTuple):
     overhead: float
 
     @classmethod
-    def of(cls, tables: PlanTables) -> "ObjectStorage":
+    def of(cls, tables: PlanTables) -> ObjectStorage:
         """Read the storage of a plan. The data of an in-memory store includes the rounding of its allocator."""
         placement = tables.placement
         rounding = placement.index_overhead if placement.in_memory else 0.0

@@ -228,7 +228,7 @@ def _default_traffic_rule(tables: Mapping[str, Any]) -> Rule:
     system = tables.get("system") or "custom"
     try:
         machine = system_machine(tables["cluster"]["machine"], system, tables["cluster"].get("machines", ""))
-    except (InputError, TypeError, KeyError, AttributeError, OSError):
+    except InputError, TypeError, KeyError, AttributeError, OSError:
         return traffic_rule(system)  # no machine, or a mistake that validation reports later
     return traffic_rule(machine.product or system, machine.cloud)
 
@@ -253,7 +253,7 @@ def _default_cpu(tables: Mapping[str, Any], store: Store) -> list[Assumption]:
         machine = system_machine(cluster["machine"], store.name, price_list) if "machine" in cluster else None
         node = Node(machine, store=store.name, disk=quantity(cluster.get("disk", 0), "bytes", "disk"))
         rule = node.default_cpu(one_core=bool(tables["placement"].get("one_core")))
-    except (InputError, TypeError, AttributeError, OSError):
+    except InputError, TypeError, AttributeError, OSError:
         return []  # validation reports the mistake later
     return [] if rule is None else [Assumption(rule.key, rule.value, _reason_with_source(rule))]
 
@@ -267,7 +267,7 @@ def _price(tables: dict[str, Any]) -> list[Assumption]:
         operations_per_vcpu = positive(quantity(cluster["operations_per_vcpu"], "rate", "speed"), "speed")
         cores = quantity(cluster["capacity"], "count", "capacity") / operations_per_vcpu
         stored_bytes = quantity(cluster.get("disk", 0), "bytes", "disk")
-    except (InputError, TypeError, KeyError):
+    except InputError, TypeError, KeyError:
         return []  # validation reports the mistake later
     placement = tables.get("placement")
     in_memory = isinstance(placement, dict) and placement.get("in_memory")
@@ -301,7 +301,7 @@ def _round_trips(tables: dict[str, Any]) -> list[Assumption]:
         pairs = {frozenset(trip["between"]) for trip in stated_trips}
         has_all_trips = all(frozenset((regions[0], other)) in pairs for other in regions[1:])
         defaults = [] if has_all_trips else default_round_trips(regions, pairs)
-    except (InputError, TypeError, KeyError, AttributeError):
+    except InputError, TypeError, KeyError, AttributeError:
         return []  # no regions, or a mistake that is reported later
     if not defaults:
         return []

@@ -4,7 +4,7 @@ import hashlib
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields, replace
 from numbers import Real
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from weakref import WeakKeyDictionary
 
 from numpy.typing import NDArray
@@ -14,13 +14,11 @@ from ....stores.listings import Listing
 from ....workload.traced import Recording
 from ...cluster_model.design.calibration import Calibration
 from ...history.history import History
-
-if TYPE_CHECKING:
-    from ....workload import Trace
+lazy from ....workload import Trace
 
 VALUES_PER_BLOCK = 2**16
 
-_TRACE_DIGESTS: WeakKeyDictionary["Trace", bytes] = WeakKeyDictionary()
+_TRACE_DIGESTS: WeakKeyDictionary[Trace, bytes] = WeakKeyDictionary()
 """Changed copies of a plan share its trace, which can have millions of keys."""
 
 
@@ -45,7 +43,7 @@ class _BuiltValueWalk(_ValueWalk):
         return super()._parts(value)
 
 
-def _trace_digest(trace: "Trace") -> bytes:
+def _trace_digest(trace: Trace) -> bytes:
     """Return the digest of a trace's requests and keys, column by column."""
     if trace not in _TRACE_DIGESTS:
         digest = hashlib.sha256()

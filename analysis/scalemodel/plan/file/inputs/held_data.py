@@ -11,12 +11,12 @@ from collections.abc import Mapping
 from copy import deepcopy
 from dataclasses import is_dataclass
 from operator import is_
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
+lazy import pandas as pd
 
 from ...._base import check as _check
-from ...._base.lazy import pd
 from ...._base.progress import Stage
 from ...._io.files import HeldData
 from ....display import Shown, format_time
@@ -29,9 +29,12 @@ from ...history.reading import IN_MEMORY
 from ..tables.observed import SAMPLED_KINDS
 from .normalise import QUANTILES
 from .origin import SortedLog, flat_keys
-
-if TYPE_CHECKING:
-    from ....workload.trace import Trace
+lazy from ....measured import CpuCost
+lazy from ....workload.columns import Columns
+lazy from ....workload.roles import named_fields
+lazy from ....workload.table_columns import frame_columns
+lazy from ....workload.trace import Trace, requests_in
+lazy from ..tables.observed_series import frame_as_table, one_reading
 
 MAX_LISTED_FILES = 100
 """A longer list in `workload.trace` is one of keys."""
@@ -53,8 +56,6 @@ def with_held_data(value: Any, path: tuple[str, ...] = ()) -> Any:
     if path[-1:] == ("cpu",) and is_dataclass(value):
         return _cpu_table(value)
     if path[-1:] == ("observed",) and _check.is_frame(value):
-        from ..tables.observed_series import frame_as_table  # imported on use: it needs pandas
-
         value = frame_as_table(value, ".".join(path))
     is_trace = path[-1:] == ("trace",) and (path[0] in ("workload", "trace") or len(path) > 2)
     if isinstance(value, Mapping) and not (is_trace and _is_data(value.get("file"))):
@@ -63,7 +64,7 @@ def with_held_data(value: Any, path: tuple[str, ...] = ()) -> Any:
         return value if all(items[name] is item for name, item in value.items()) else items
     if isinstance(value, list | tuple) and not is_trace:
         elements = [with_held_data(item, path) for item in value]
-        return value if all(map(is_, elements, value)) else elements
+        return value if all(map(is_, elements, value, strict=False)) else elements
     # A short list is rather one of files by mistake, which validation reports.
     is_key_list = isinstance(value, list | tuple) and len(value) > MAX_LISTED_FILES
     if not (_is_data(value) or is_key_list or isinstance(value, Mapping)):
@@ -80,8 +81,6 @@ def _with_readings(values: Mapping[str, Any], path: tuple[str, ...]) -> Mapping[
         if is_sampled and not (_check.is_series(value) and set(value.index[:4]) == QUANTILES):
             keys_by_table.setdefault(".".join(table), {})[name] = key
     for table_key, keys in keys_by_table.items():
-        from ..tables.observed_series import one_reading  # imported on use: it needs pandas
-
         reading = one_reading({name: values[key] for name, key in keys.items()}, table_key)
         values = {**values, **{key: reading[name] for name, key in keys.items()}}
     return values
@@ -89,8 +88,6 @@ def _with_readings(values: Mapping[str, Any], path: tuple[str, ...]) -> Mapping[
 
 def _cpu_table(value: Any) -> Any:
     """Return a measured CPU cost, or a result that has one, as the table of a file."""
-    from ....measured import CpuCost  # imported on use: most plans state their costs
-
     cost = getattr(value, "cpu", value)
     return cost.table if isinstance(cost, CpuCost) else value
 
@@ -143,7 +140,7 @@ class _CountedRows(io.StringIO):
         return super().write(row)
 
 
-def _as_csv(table: "pd.Series | pd.DataFrame") -> HeldData:
+def _as_csv(table: pd.Series | pd.DataFrame) -> HeldData:
     with Stage("Copying the data", len(table), "rows") as stage:
         buffer = _CountedRows(stage)
         table.to_csv(buffer, index=not _check.has_row_numbers(table), lineterminator="\n")
@@ -170,16 +167,12 @@ def _nodes(value: Any, key: str) -> HeldData:
     table = value.to_frame() if isinstance(value, Topology) or _check.is_series(value) else value
     if not _check.is_frame(table):
         raise InputTypeError(_check.must_be(key, "a file, or a frame with the columns node and zone", value))
-    if "weight" in table and table["weight"].nunique() > 1:
+    if "weight" in table and table["weight"].nunique() > 1:  # noqa: PD101
         _check.warn(f"the weights in {key} are not used, because the nodes of a plan are identical")
     return _as_csv(table)
 
 
 def _trace(value: Any, key: str) -> HeldData:
-    # Imported on use: most plans have no trace.
-    from ....workload.columns import Columns
-    from ....workload.trace import Trace, requests_in
-
     if isinstance(value, Mapping):
         value = _with_named_columns(value, key)
     if isinstance(value, Columns):
@@ -203,7 +196,7 @@ def _trace(value: Any, key: str) -> HeldData:
     return SortedLog("trace in memory", _trace_digest(rows), recording, _trace_digest(recording.trace))
 
 
-def _trace_digest(trace: "Trace") -> str:
+def _trace_digest(trace: Trace) -> str:
     """Return the digest of some requests."""
     digest = hashlib.sha256(ascii(trace.names.tolist()).encode())
     for column in (trace.ids, None if trace.sizes is None else np.maximum(trace.sizes, 1), trace.writes):
@@ -215,9 +208,6 @@ def _trace_digest(trace: "Trace") -> str:
 
 def _with_named_columns(table: Mapping[str, Any], key: str) -> Any:
     """Return the data of a table with `file`, or the requests in its named columns. Other keys describe only files."""
-    from ....workload.roles import named_fields
-    from ....workload.table_columns import frame_columns
-
     role_names = ("key", "time", "size", "operation", "status")
     for name in table:
         _check.known(name, ("file", "column", *role_names), f"key {_check.quoted(name)} for data in {key}")

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator
-from typing import Any, TypeVar, get_args, get_origin
+from typing import Any, get_args, get_origin
 
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
@@ -78,10 +78,8 @@ MIN_TYPO_SIMILARITY = 0.9
 TABLES_WITH_REPEATED_KEYS = ("tables", "explore", "observed")
 """Tables that repeat the keys of other tables, as overrides or as a search space."""
 
-Model = TypeVar("Model", bound=BaseModel)
 
-
-def validate(tables: type[Model], values: Any) -> Model:
+def validate[Model: BaseModel](tables: type[Model], values: Any) -> Model:
     """Return the values as these tables, or raise an `InputError` of one sentence."""
     try:
         return tables.model_validate(values)

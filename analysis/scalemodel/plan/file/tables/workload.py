@@ -129,13 +129,13 @@ class WorkloadTable(StrictTable):
     _size_role: SizeRole | None = PrivateAttr(default=None)
     _is_size_from_retention: bool = PrivateAttr(default=False)
 
-    def with_guessed_size(self, role: SizeRole) -> "WorkloadTable":
+    def with_guessed_size(self, role: SizeRole) -> WorkloadTable:
         """Return the table with the default size of an object, and with what follows from that guess."""
         table = self.model_copy(update={"object_bytes": DEFAULT_OBJECT_BYTES})
         table._size_role = role
         return table
 
-    def with_retained_objects(self, objects: int) -> "WorkloadTable":
+    def with_retained_objects(self, objects: int) -> WorkloadTable:
         """Return the table with the objects that follow from its retention."""
         table = self.model_copy(update={"objects": objects})
         table._is_size_from_retention = True
@@ -151,7 +151,7 @@ class WorkloadTable(StrictTable):
         """The mean writes per second."""
         return (self.rate or 0.0) * (1 - self.read_fraction)
 
-    def with_history(self, timeline: Timeline) -> "WorkloadTable":
+    def with_history(self, timeline: Timeline) -> WorkloadTable:
         """Return the table with the figures of its history, and with its share of reads unless that is stated."""
         figures = timeline.replacing(self)
         read_fraction = timeline.load.history.read_fraction if timeline.load else None
@@ -192,7 +192,7 @@ class WorkloadTable(StrictTable):
             _is_size_from_retention=table._is_size_from_retention,
         )
 
-    def with_trace(self) -> "WorkloadTable":
+    def with_trace(self) -> WorkloadTable:
         """Return the table with the read share and the object size of its trace, where it has none of its own."""
         if self.trace is None:
             return self
@@ -203,7 +203,7 @@ class WorkloadTable(StrictTable):
             update={key: recorded_values[key] for key in unset_keys if recorded_values[key] is not None}
         )
 
-    def _with_data_size(self, data_bytes: float, to_stored_bytes: Callable[[float], float]) -> "WorkloadTable":
+    def _with_data_size(self, data_bytes: float, to_stored_bytes: Callable[[float], float]) -> WorkloadTable:
         """Return the table with as many objects as make up the measured bytes, or with objects of that size."""
         objects = self.stated_objects
         if objects and self.object_bytes is None:

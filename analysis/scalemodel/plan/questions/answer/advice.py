@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import replace
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from ...._planner.fix import Fix
 from ...._planner.moves import rank_of
@@ -20,8 +20,6 @@ from .analysis import Analysis, SubjectAnalysis
 from .answer_estimates import Gist
 from .subject_search import sized_until
 
-A = TypeVar("A", bound=Analysis)
-
 SEE_VERDICT = "See `scalemodel evaluate`."
 
 
@@ -29,7 +27,7 @@ class Reminder(str):
     """A reason that repeats the verdict. The report omits it."""
 
 
-class AnswerWording(NamedTuple, Generic[A]):
+class AnswerWording[A: Analysis](NamedTuple):
     """The functions that put an analysis into words.
 
     Attributes

@@ -51,12 +51,12 @@ class Gist(NamedTuple):
     figure: float | None = None
     compatible_choices: tuple[Hashable, ...] = ()
 
-    def also_valid_if_targets_missed(self) -> "Gist":
+    def also_valid_if_targets_missed(self) -> Gist:
         """Return a copy that still counts as the same answer if the plan misses its targets."""
         targets_missed = False  # the `choice` of `verdict_gist` for a failing plan
         return self._replace(compatible_choices=(targets_missed,))
 
-    def differs_from(self, other: "Gist") -> bool:
+    def differs_from(self, other: Gist) -> bool:
         """Return whether this answer has another decision than `other`, or a clearly different figure.
 
         Examples
@@ -125,7 +125,7 @@ class _VariedCluster(ClusterDescription):
     _vary: Callable[[ClusterModel], ClusterModel] | None = None
 
     @classmethod
-    def of_plan(cls, plan: ClusterDescription, vary: Callable[[ClusterModel], ClusterModel]) -> "_VariedCluster":
+    def of_plan(cls, plan: ClusterDescription, vary: Callable[[ClusterModel], ClusterModel]) -> _VariedCluster:
         model = vary(plan._model)
         values = {field.name: getattr(plan, field.name) for field in fields(ClusterDescription)}
         values |= {

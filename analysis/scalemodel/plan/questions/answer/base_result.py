@@ -6,7 +6,8 @@ from functools import cached_property
 from itertools import islice
 from typing import Any
 
-from ...._base.lazy import Axes
+lazy from matplotlib.axes import Axes
+
 from ...._base.reprs import short_repr
 from ...._sweeps.pickled import OfOneRelease
 from ....display import Answer, Shown
@@ -49,7 +50,7 @@ class Result(Shown, OfOneRelease):
     applies = True
     """Whether the question makes sense for the plan. If not, `decision` says why, and the answer has no figures."""
     _question = ""
-    _ask: "Callable[[Any], Result] | None" = None  # answers the same question for another plan
+    _ask: Callable[[Any], Result] | None = None  # answers the same question for another plan
     _wording: AnswerWording[Any] = AnswerWording(headline=lambda _: "")
 
     @cached_property
@@ -257,7 +258,7 @@ class Result(Shown, OfOneRelease):
         """The key figures by name, in SI units. Unknown values are None."""
 
     @abstractmethod
-    def plot(self, ax: "Axes | None" = None) -> "Axes | None":
+    def plot(self, ax: Axes | None = None) -> Axes | None:
         """Draw the answer.
 
         Parameters

@@ -2,15 +2,14 @@
 
 from collections.abc import Mapping, Sequence
 from textwrap import fill
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+lazy from matplotlib.container import BarContainer
 
-from ...._base.lazy import Axes, pd
 from ....display import PALETTE, plot_text
-
-if TYPE_CHECKING:
-    from matplotlib.container import BarContainer
 
 MAX_LABEL_WIDTH = 34
 MAX_AXIS_WIDTH = 52
@@ -28,7 +27,7 @@ def label(name: str, width: int = MAX_LABEL_WIDTH) -> str:
     return plot_text("\n".join(fill(line, width) for line in name.split("\n")))
 
 
-def bars(ax: "Axes", names: Sequence[str], series: Mapping[str, Sequence[float]]) -> "list[BarContainer]":
+def bars(ax: Axes, names: Sequence[str], series: Mapping[str, Sequence[float]]) -> list[BarContainer]:
     """Draw a group of horizontal bars for each name, from top to bottom."""
     positions = np.arange(len(names))
     height = GROUP_HEIGHT / len(series)
@@ -41,7 +40,7 @@ def bars(ax: "Axes", names: Sequence[str], series: Mapping[str, Sequence[float]]
     return containers
 
 
-def coloured_table(ax: "Axes", values: "pd.DataFrame", texts: "pd.DataFrame", **mesh_options: Any) -> Any:
+def coloured_table(ax: Axes, values: pd.DataFrame, texts: pd.DataFrame, **mesh_options: Any) -> Any:
     """Draw an annotated heat map, and return the mesh for a colour bar."""
     amounts = np.ma.masked_invalid(values.to_numpy(float))
     mesh = ax.pcolormesh(amounts, **mesh_options)

@@ -1,16 +1,14 @@
 """The figures of an answer as typed attributes."""
 
 from collections.abc import Callable
-from typing import Any, Generic, Self, TypeVar, overload
+from typing import Any, Self, overload
 
 import numpy as np
 
 from ...._base.forwarded import forwarded
 
-T = TypeVar("T")
 
-
-class Figure(Generic[T]):
+class Figure[T]:
     """A descriptor that exposes ``answer._numbers[name]`` as the documented attribute ``answer.name``, or None."""
 
     def __init__(self, description: str) -> None:
@@ -31,6 +29,6 @@ class Figure(Generic[T]):
         return value.item() if isinstance(value, np.generic) else value
 
 
-def from_analysis(figure: Callable[[Any], T]) -> T:
+def from_analysis[T](figure: Callable[[Any], T]) -> T:
     """Return a public attribute of an answer that reads a property of its analysis."""
     return forwarded("_analysis", figure)

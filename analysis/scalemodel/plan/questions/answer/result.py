@@ -4,9 +4,11 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property, partial, wraps
 from types import FunctionType
-from typing import Any, NoReturn, ParamSpec, TypeVar, cast
+from typing import Any, NoReturn, cast
 
-from ...._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base.scalar_arguments import scalar_parameters, with_plain_scalars
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...wording.text import sentence
@@ -17,11 +19,8 @@ from .answer_estimates import Gist
 from .base_result import Result
 from .tables import NotApplicable
 
-P = ParamSpec("P")
-R = TypeVar("R", bound="Result")
 
-
-def question(name: str) -> Callable[[Callable[P, R]], Callable[P, R]]:
+def question[**P, R: Result](name: str) -> Callable[[Callable[P, R]], Callable[P, R]]:
     """Decorate the function that answers a question about a plan.
 
     The answer gets the question's name, and an `_ask` function that repeats the call for another plan. With `_ask`, the
@@ -45,7 +44,9 @@ def question(name: str) -> Callable[[Callable[P, R]], Callable[P, R]]:
     return decorate
 
 
-def _ask_again(ask: Callable[..., R], options: Sequence[Any], named_options: Mapping[str, Any], plan: Any) -> R:
+def _ask_again[R: "Result"](
+    ask: Callable[..., R], options: Sequence[Any], named_options: Mapping[str, Any], plan: Any
+) -> R:
     return ask(plan, *options, **named_options)
 
 
@@ -91,7 +92,7 @@ class DoesNotApply(Result):
         """An empty mapping, because nothing was computed."""
         return {}
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return an empty table.
 
         Returns
@@ -101,7 +102,7 @@ class DoesNotApply(Result):
         """
         return pd.DataFrame()
 
-    def plot(self, ax: "Axes | None" = None) -> None:
+    def plot(self, ax: Axes | None = None) -> None:
         """Draw nothing.
 
         Parameters
@@ -110,12 +111,12 @@ class DoesNotApply(Result):
             Ignored.
         """
 
-    def _part(self, name: str) -> "NotApplicable":
+    def _part(self, name: str) -> NotApplicable:
         """Return an empty placeholder."""
         return NotApplicable()
 
     @property
-    def table(self) -> "NotApplicable":
+    def table(self) -> NotApplicable:
         """An empty placeholder."""
         return NotApplicable()
 

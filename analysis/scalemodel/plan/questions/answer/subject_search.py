@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import replace
 from functools import lru_cache, wraps
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from ...._planner.fix import Fix, Search
 from ...._planner.moves import Change, KeyChange, MoveChoice
@@ -17,15 +17,13 @@ from ...evaluation.options import Options
 from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription, has_value
 
-T = TypeVar("T")
-
 MAX_CACHED_RESULTS = 16
 """Enough for a plan, and for its copies with other values of the uncertain defaults."""
 
 _ORIGINAL_DECISION: ContextVar[Decision[Any] | None] = ContextVar("unvaried", default=None)
 
 
-def cached_by_identity(function: Callable[..., T]) -> Callable[..., T]:
+def cached_by_identity[T](function: Callable[..., T]) -> Callable[..., T]:
     """Cache a function by the identity of its plan, because equal plans can differ in title, file and notes."""
     cached_function = lru_cache(MAX_CACHED_RESULTS)(lambda _, *arguments: function(*arguments))
     return wraps(function)(lambda plan, *arguments: cached_function(id(plan), plan, *arguments))

@@ -9,7 +9,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ...._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
+from ...._base.arrays import LazyFrame
 from ....availability.loss_causes import DISKS, SIMULTANEOUS_FAILURES
 from ....display import MOST_ROWS, Answer, Shown, format_count, format_share, html_table, significant
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
@@ -123,7 +126,7 @@ class ExtraTable(Shown):
     """Further cells of each row, which are displayed but are not in `to_frame`."""
 
     @property
-    def _formatted(self) -> "pd.DataFrame":
+    def _formatted(self) -> pd.DataFrame:
         return in_words(self.to_frame().join(pd.DataFrame(self._remarks)))
 
     def _repr_html_(self) -> str:
@@ -154,14 +157,14 @@ class TitledTable(ExtraTable):
     """A table with a title."""
 
     heading: str
-    frame: "pd.DataFrame | None" = field(default=None, repr=False)
+    frame: LazyFrame | None = field(default=None, repr=False)
     _labels: Mapping[str, str] = field(default_factory=dict, repr=False, kw_only=True)
     """Display labels that apply to this table only, by column name."""
     _figures: Mapping[str, Any] = field(default_factory=dict, repr=False, kw_only=True)
     """The raw numbers and dates behind formatted columns. Only `to_frame` has them."""
 
     @property
-    def _formatted(self) -> "pd.DataFrame":
+    def _formatted(self) -> pd.DataFrame:
         return in_words(displayed_columns(self).rename(columns=self._labels))
 
     @property
@@ -169,13 +172,13 @@ class TitledTable(ExtraTable):
         """The title of the table."""
         return self.heading
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the table."""
         if self.frame is None:
             return pd.DataFrame()
         return self.frame.assign(**self._figures)
 
-    def __getitem__(self, column: str) -> "pd.Series":
+    def __getitem__(self, column: str) -> pd.Series:
         return self.to_frame()[column]
 
 
@@ -185,7 +188,7 @@ class PlottedTable(TitledTable):
 
     source: Any = None
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the chart of the model."""
         chart: Axes = self.source.plot(ax)
         return chart
@@ -197,11 +200,11 @@ class NotApplicable(Shown):
 
     title: str = "Does not apply to this plan"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return an empty table."""
         return pd.DataFrame()
 
-    def plot(self, ax: "Axes | None" = None) -> None:
+    def plot(self, ax: Axes | None = None) -> None:
         """Draw nothing."""
 
     def _repr_html_(self) -> str:
@@ -211,7 +214,7 @@ class NotApplicable(Shown):
         return ""
 
 
-def in_words(frame: "pd.DataFrame") -> "pd.DataFrame":
+def in_words(frame: pd.DataFrame) -> pd.DataFrame:
     """Format a table for display, with labelled columns, rounded numbers, and words for missing or infinite values.
 
     Examples
@@ -226,13 +229,13 @@ def in_words(frame: "pd.DataFrame") -> "pd.DataFrame":
     return pd.DataFrame(columns)
 
 
-def displayed_columns(table: Shown) -> "pd.DataFrame":
+def displayed_columns(table: Shown) -> pd.DataFrame:
     """Return a table without the columns that only repeat another column as numbers."""
     frame = table.to_frame()
     return frame.drop(columns=list(table._figures)) if isinstance(table, TitledTable) else frame
 
 
-def with_target_column(frame: "pd.DataFrame", column: str, limit: float | None) -> "pd.DataFrame":
+def with_target_column(frame: pd.DataFrame, column: str, limit: float | None) -> pd.DataFrame:
     """Add a column that says whether each row stays within the plan's limit for a column, if it has such a limit."""
     if limit is None:
         return frame

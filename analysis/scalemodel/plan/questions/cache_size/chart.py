@@ -4,8 +4,8 @@ import math
 from collections.abc import Sequence
 
 import numpy as np
+lazy from matplotlib.axes import Axes
 
-from ...._base.lazy import Axes
 from ....display import PALETTE, axes, format_count
 from ....units import GB, MB, GiB, KiB, MiB, kB
 from ...cluster_model.moves.changes import is_in_decimal_units
@@ -20,7 +20,7 @@ MAX_COST_SPREAD = 2.5
 """Costs above this multiple of the cheapest cache, or of no cache, need not be visible."""
 
 
-def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
+def draw_costs(sizing: CacheAnalysis, ax: Axes | None) -> Axes:
     """Draw the total cost against the cache size, with today's size, the cheapest one, and the cost without a cache."""
     ax = axes(ax)
     options = _plotted_options(sizing)
@@ -84,7 +84,7 @@ def _highest_visible_cost(costs: Sequence[float], uncached_cost: float) -> float
     return min(max([*costs, uncached_cost]), MAX_COST_SPREAD * reference)
 
 
-def _mark_sizes(sizing: CacheAnalysis, units_per_object: float, ax: "Axes") -> None:
+def _mark_sizes(sizing: CacheAnalysis, units_per_object: float, ax: Axes) -> None:
     """Draw a line at today's cache, and a dot at the cheapest one if that pays and is advisable."""
     if sizing.current_objects:
         label = f"today ({sizing.size_label(sizing.current_objects)})"

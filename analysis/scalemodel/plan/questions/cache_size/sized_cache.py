@@ -20,7 +20,7 @@ class CacheOption(NamedTuple):
     cost: float
     hit_ratio: float
 
-    def infeasible(self) -> "CacheOption":
+    def infeasible(self) -> CacheOption:
         """Return the same cache for the case that no number of nodes is enough."""
         return self._replace(nodes=math.inf, cost=math.inf)
 

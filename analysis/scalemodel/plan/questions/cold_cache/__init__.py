@@ -5,8 +5,10 @@ from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import Any
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ....cache import WarmUp
 from ....display import Shown
 from ...cluster_model.design.design import Design
@@ -84,7 +86,7 @@ class ColdCache(Result):
             "longest_wait": self.worst.longest_wait,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the utilisation with a warm and a cold cache, and the tolerable cache loss, for each load.
 
         Returns
@@ -125,7 +127,7 @@ class ColdCache(Result):
         """The main table, formatted for display."""
         return LossTable("", super().table.to_frame())
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the utilisation of the busiest node with a warm and a cold cache, at each load.
 
         Parameters
@@ -141,7 +143,7 @@ class LossTable(TitledTable):
     """A table that displays the tolerable loss rounded down, as the decision does."""
 
     @property
-    def _formatted(self) -> "pd.DataFrame":
+    def _formatted(self) -> pd.DataFrame:
         frame = self.to_frame()
         return in_words(frame.assign(**{LOSS_COLUMN: (frame[LOSS_COLUMN] / 100).map(safe_percent)}))
 
@@ -157,7 +159,7 @@ class Refill(ExtraTable):
         """The title, which names the load."""
         return f"Cache misses during warm-up ({self.answer._analysis.highest_load})"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the hit ratio and the misses over time."""
         frame = self.answer.worst.to_frame()
         return pd.DataFrame(
@@ -168,7 +170,7 @@ class Refill(ExtraTable):
             }
         )
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the misses over time, and the capacity of the nodes."""
         return self.answer.worst.plot(ax)
 

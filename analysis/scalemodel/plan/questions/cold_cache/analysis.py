@@ -4,7 +4,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
 
-from ...._base.lazy import pd
+lazy import pandas as pd
+
 from ....cache import WarmUp, stampede
 from ...cluster_model.checks.situations import ClusterSituation
 from ...cluster_model.design.clients import client_timeout
@@ -94,7 +95,7 @@ class WarmUpAnalysis(SubjectAnalysis):
         return survives_refill(self.warm, self.warm_up)
 
     @cached_property
-    def expiry(self) -> "pd.DataFrame":
+    def expiry(self) -> pd.DataFrame:
         """The effect of each refresh strategy when the hottest key expires."""
         read_rate, ttl, fetch_seconds = expiry_arguments(self.warm)
         outcomes = [stampede(read_rate, ttl, fetch_seconds, strategy) for strategy in STRATEGIES]

@@ -1,12 +1,13 @@
 """The chart of the nodes behind a warm and a cold cache."""
 
-from ...._base.lazy import Axes
+lazy from matplotlib.axes import Axes
+
 from ....display import axes
 from ..answer.charts import bars
 from .analysis import WarmUpAnalysis
 
 
-def draw_warm_and_cold(analysis: WarmUpAnalysis, ax: "Axes | None") -> "Axes":
+def draw_warm_and_cold(analysis: WarmUpAnalysis, ax: Axes | None) -> Axes:
     """Draw two bars for each load, with the utilisation of the busiest node."""
     states = analysis.warm_and_cold
     percents = {

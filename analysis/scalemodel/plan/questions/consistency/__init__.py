@@ -5,7 +5,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from ...._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ....errors import InputError
 from ...cluster_model.checks.targets import optional_percentiles
 from ...cluster_model.state.consistency import consistencies
@@ -74,7 +76,7 @@ class ConsistencyChoice(Result):
             "stale_reads": analysis.best.stale,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each level. Levels without a drawback come first, and then the fastest.
 
         Returns
@@ -112,7 +114,7 @@ class ConsistencyChoice(Result):
             return "met, less safe"
         return "met, less available" if self._analysis.failures_given_up(level) else "met"
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the read and write p99 of each choice.
 
         Parameters

@@ -2,7 +2,8 @@
 
 import math
 
-from ...._base.lazy import Axes
+lazy from matplotlib.axes import Axes
+
 from ....display import axes, format_time
 from ..answer.charts import bars
 from .analysis import LevelAnalysis
@@ -11,7 +12,7 @@ MAX_BARS = 8
 """The maximum number of choices in the chart."""
 
 
-def draw_levels(analysis: LevelAnalysis, ax: "Axes | None") -> "Axes":
+def draw_levels(analysis: LevelAnalysis, ax: Axes | None) -> Axes:
     """Draw a bar for the read p99 and one for the write p99 of each level that serves requests."""
     levels = [level for level in analysis.ranked if math.isfinite(level.wait)][:MAX_BARS] or [analysis.ranked[0]]
     names = [f"{level.name}{' (now)' if level is analysis.current else ''}".replace(", ", ",\n") for level in levels]

@@ -5,8 +5,10 @@ from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import Any
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ....display import format_count, format_frequency
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..answer.base_result import Result
@@ -68,7 +70,7 @@ class DataLoss(Result):
             "replica_sets": analysis.planned_loss.sets,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the expected losses per year for each countermeasure, by cause and in total.
 
         Returns
@@ -82,7 +84,7 @@ class DataLoss(Result):
         return pd.DataFrame({"with": name, **loss.per_year, "anything": loss.total} for name, loss in losses.items())
 
     @property
-    def _shown_frame(self) -> "pd.DataFrame":
+    def _shown_frame(self) -> pd.DataFrame:
         """The rows that apply, with their labels."""
         frame = self.to_frame()
         if self._analysis.has_single_copy:
@@ -97,7 +99,7 @@ class DataLoss(Result):
             "", frame.assign(**{cause: frame[cause].map(_frequency_text) for cause in frame.columns[1:]})
         )
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the expected losses, with each measure and by cause.
 
         Parameters

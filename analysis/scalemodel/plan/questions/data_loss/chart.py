@@ -1,8 +1,9 @@
 """The chart of the expected data losses by cause."""
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
-from ...._base.lazy import Axes, pd
 from ....availability.loss_causes import DISKS, MISTAKES, SIMULTANEOUS_FAILURES
 from ....display import PALETTE, axes, format_frequency
 from ..answer.charts import label
@@ -14,7 +15,7 @@ ROOM_FOR_LABELS = 1.5
 """The end of the axis, as a multiple of the longest bar."""
 
 
-def draw_losses(losses_per_year: "pd.DataFrame", ax: "Axes | None") -> "Axes":
+def draw_losses(losses_per_year: pd.DataFrame, ax: Axes | None) -> Axes:
     """Draw a bar for each measure, with a part for each cause."""
     ax = axes(ax, height=1.6 + 0.45 * len(losses_per_year))
     names = [label(name, MAX_NAME_WIDTH) for name in losses_per_year.index]

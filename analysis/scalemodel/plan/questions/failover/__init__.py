@@ -3,10 +3,12 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ....display import Shown
 from ....errors import InputError
 from ...cluster_model.state.key_availability import has_failovers
@@ -19,9 +21,7 @@ from ..answer.tables import NotApplicable, PlottedTable
 from .analysis import FailoverAnalysis, timeout_of
 from .chart import draw_downtime
 from .wording import WORDING
-
-if TYPE_CHECKING:
-    from ....consensus import ElectionTuning
+lazy from ....consensus import ElectionTuning
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -90,7 +90,7 @@ class Failover(Result):
             "unavailability": analysis.model.yearly_unavailability,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for the failure of a node, a zone and a region.
 
         Returns
@@ -117,7 +117,7 @@ class Failover(Result):
             "timers": NotApplicable() if timers is None else PlottedTable("", self._best_timers(timers), timers),
         }
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the yearly time without a leader beside the downtime that availability targets allow.
 
         Parameters
@@ -127,7 +127,7 @@ class Failover(Result):
         """
         return draw_downtime(self._analysis, ax)
 
-    def _best_timers(self, timers: "ElectionTuning") -> "pd.DataFrame":
+    def _best_timers(self, timers: ElectionTuning) -> pd.DataFrame:
         """Return the eight best pairs of timers."""
         best_rows = timers.rows.sort_values("downtime_per_year_s", kind="stable").head(8)
         frame = pd.DataFrame(

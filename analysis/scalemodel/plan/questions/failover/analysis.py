@@ -3,12 +3,12 @@
 import math
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
+lazy import pandas as pd
 
 from ...._base.arrays import Ints
-from ...._base.lazy import pd
 from ...._planner.fix import Fix
 from ...._planner.moves import ELECTION_TIMERS, KeyChange
 from ...._planner.situations import Level
@@ -23,9 +23,7 @@ from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.key_availability import counted_failovers, replicas_that_stall_writes
 from ...cluster_model.state.state import Model
 from ..answer.analysis import SubjectAnalysis
-
-if TYPE_CHECKING:
-    from ....consensus import ElectionTuning, FailoverTimeline, RaftElection
+lazy from ....consensus import ElectionTuning, FailoverTimeline, RaftElection, failover_timeline, tune_election
 
 HEARTBEATS = (0.02, 0.05)
 TIMEOUTS = (0.1, 0.15, 0.2, 0.3, 0.5, 0.7, 1.0, 2.0)
@@ -123,7 +121,7 @@ class FailoverAnalysis(SubjectAnalysis):
         return self.plan.workload.read_fraction * (1 - self.peak.hit_ratio) if reads_need_leader else 0.0
 
     @cached_property
-    def effects(self) -> "pd.DataFrame":
+    def effects(self) -> pd.DataFrame:
         """The effect of the worst node, zone and region failure, in that order."""
         rows = [self._effect_of(level) for level, count in domains(self.plan.design).items() if count > 1]
         columns = ["lost", "keys_without_leader_percent", "failing_requests_per_s", "failed_requests", "replaced"]
@@ -155,7 +153,7 @@ class FailoverAnalysis(SubjectAnalysis):
     # ---- the election
 
     @cached_property
-    def election(self) -> "RaftElection | None":
+    def election(self) -> RaftElection | None:
         """The election that the plan describes, with timers in seconds."""
         election = self.plan.design.election
         if election is None or not election.tick:
@@ -164,18 +162,14 @@ class FailoverAnalysis(SubjectAnalysis):
         return replace(election, tick=0.0, timeout=tuple(zip(shortest.tolist(), longest.tolist(), strict=True)))
 
     @cached_property
-    def timeline(self) -> "FailoverTimeline | None":
+    def timeline(self) -> FailoverTimeline | None:
         """The steps of an election; None where the plan does not describe one."""
-        from ....consensus import failover_timeline
-
         election = self.plan.design.election
         return None if election is None else failover_timeline(election)
 
     @cached_property
-    def _tuning(self) -> "ElectionTuning | None":
+    def _tuning(self) -> ElectionTuning | None:
         """The time without a leader with continuous timers; None where the plan does not describe any."""
-        from ....consensus import tune_election
-
         if self.election is None:
             return None
         round_trip = self.election.round_trip()
@@ -195,7 +189,7 @@ class FailoverAnalysis(SubjectAnalysis):
         )
 
     @cached_property
-    def all_timers(self) -> "ElectionTuning | None":
+    def all_timers(self) -> ElectionTuning | None:
         """The time without a leader for other timers, as an `ElectionTuning`. None without `risks.election`.
 
         It includes timers that etcd refuses.
@@ -205,7 +199,7 @@ class FailoverAnalysis(SubjectAnalysis):
         return replace(self._tuning, rows=self.timers.rows.combine_first(self._tuning.rows))
 
     @cached_property
-    def timers(self) -> "ElectionTuning | None":
+    def timers(self) -> ElectionTuning | None:
         """The time without a leader for the plan's timers, and for the others that etcd accepts."""
         tuning = self._tuning
         if tuning is None or self.election is None:
@@ -215,10 +209,10 @@ class FailoverAnalysis(SubjectAnalysis):
         is_allowed = timers_ms[:, 1] >= MIN_TIMEOUT_HEARTBEATS * timers_ms[:, 0]
         return self._with_plan_takeovers(replace(tuning, rows=tuning.rows[is_planned | is_allowed]))
 
-    def _with_plan_takeovers(self, tuning: "ElectionTuning") -> "ElectionTuning":
+    def _with_plan_takeovers(self, tuning: ElectionTuning) -> ElectionTuning:
         """Give each row the failover time of a plan, which counts its timers in ticks and waits for the first write."""
         rows = tuning.rows
-        designs = map(self.design_with, rows["heartbeat_ms"] / 1e3, rows["timeout_low_ms"] / 1e3)
+        designs = map(self.design_with, rows["heartbeat_ms"] / 1e3, rows["timeout_low_ms"] / 1e3, strict=False)
         takeovers_ms = 1e3 * np.array([design.takeover for design in designs])
         yearly_seconds = (
             rows["downtime_per_year_s"] + self.restarts * (takeovers_ms - rows["downtime_per_loss_ms"]) / 1e3
@@ -231,13 +225,13 @@ class FailoverAnalysis(SubjectAnalysis):
         election = _with_timers(design.risks.election, heartbeat, timeout)
         return replace(design, risks=replace(design.risks, election=election))
 
-    def yearly_downtime_with(self, election: "RaftElection") -> float:
+    def yearly_downtime_with(self, election: RaftElection) -> float:
         """Return the seconds of downtime per year with the timers of an election, counting false failovers."""
         assert self.timers is not None
         return self.timers.downtime(election.heartbeat, timeout_of(election))
 
     @property
-    def advised_election(self) -> "RaftElection | None":
+    def advised_election(self) -> RaftElection | None:
         """The election with timers that cause clearly less downtime, counting false failovers."""
         if self.timers is None or self.election is None:
             return None
@@ -246,7 +240,7 @@ class FailoverAnalysis(SubjectAnalysis):
         return best if is_better else None
 
     @cached_property
-    def fastest_election(self) -> "RaftElection | None":
+    def fastest_election(self) -> RaftElection | None:
         """The election with timers that leave clearly less time without a leader.
 
         It ignores `disruption`, so it need not be recommended. The recommended timers are in `change`.
@@ -268,12 +262,12 @@ class FailoverAnalysis(SubjectAnalysis):
 
 
 @lru_cache(maxsize=64)  # elections compare by identity, and the same election is simulated only once
-def _with_timers(election: "RaftElection", heartbeat: float, timeout: float) -> "RaftElection":
+def _with_timers(election: RaftElection, heartbeat: float, timeout: float) -> RaftElection:
     """Return the election of a plan whose table [risks.election] has other timers."""
     return election.etcd(election.members, heartbeat, timeout, network=election.network, disk=election.disk)
 
 
-def timeout_of(election: "RaftElection") -> float:
+def timeout_of(election: RaftElection) -> float:
     """Return the configured election timeout: the lower end of the first member's random range."""
     return election.low[0]
 

@@ -1,6 +1,7 @@
 """The chart of the yearly downtime from failovers."""
 
-from ...._base.lazy import Axes
+lazy from matplotlib.axes import Axes
+
 from ....display import PALETTE, axes, format_time
 from ....units import years
 from .analysis import FailoverAnalysis
@@ -9,7 +10,7 @@ COMMON_AVAILABILITY_TARGETS = (0.999, 0.9999, 0.99999)
 """Availability targets that the chart shows beside the plan's own."""
 
 
-def draw_downtime(failover: FailoverAnalysis, ax: "Axes | None") -> "Axes":
+def draw_downtime(failover: FailoverAnalysis, ax: Axes | None) -> Axes:
     """Draw a bar for the failovers, and one for the downtime that each availability target allows."""
     targets = sorted({*COMMON_AVAILABILITY_TARGETS, failover.plan.targets.availability or 1} - {1})
     names = ["failovers", *(f"allowed by {100 * target:.10g}%" for target in targets)]

@@ -7,9 +7,10 @@ from functools import cached_property
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ....display import Shown, html_table
 from ....units import minutes
 from ...cluster_model.checks.situations import down
@@ -91,7 +92,7 @@ class Headroom(Result):
             "spike_longest_wait": 0.0 if analysis.spike_queue is None else analysis.spike_queue.longest_wait,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the load, the maximum load and the limiting target of each situation.
 
         Returns
@@ -127,7 +128,7 @@ class Headroom(Result):
             "spike": NotApplicable() if self._analysis.spike_queue is None else self._analysis.spike_queue,
         }
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes | None":
+    def plot(self, ax: Axes | None = None) -> Axes | None:
         """Draw the share of the highest load that each situation uses.
 
         Parameters
@@ -154,7 +155,7 @@ class LatencyByLoad(Shown):
         """The distinct failures to compare. None stands for all nodes up."""
         return tuple(dict.fromkeys(limit.situation.lost for limit in self.headroom._analysis.limits))
 
-    def to_frame(self, loads: int = 10) -> "pd.DataFrame":
+    def to_frame(self, loads: int = 10) -> pd.DataFrame:
         """Return the read p99 in ms at `loads` evenly spaced rates up to saturation. Overload makes it infinite."""
         rates = np.linspace(1 / loads, 1.0, loads) * self.headroom.capacity
         table = {"requests_per_s": rates}
@@ -169,7 +170,7 @@ class LatencyByLoad(Shown):
     def _repr_html_(self) -> str:
         return html_table(in_words(self.to_frame()), self.title)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the read p99 against the load, with the target and the peak load."""
         return draw_latency_by_load(self.to_frame(CURVE_POINTS), self.headroom.plan, self.title, ax)
 

@@ -4,8 +4,9 @@ import math
 from collections.abc import Sequence
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
-from ...._base.lazy import Axes, pd
 from ....display import PALETTE, axes, format_count
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..answer.charts import label
@@ -15,7 +16,7 @@ MAX_BAR_LENGTH = 1.5
 """Bars are cut off at this multiple of the highest load that meets all targets."""
 
 
-def draw_limits(limits: Sequence[HeadroomRow], ax: "Axes | None") -> "Axes":
+def draw_limits(limits: Sequence[HeadroomRow], ax: Axes | None) -> Axes:
     """Draw a bar for each situation, with its load as a share of the highest that meets all targets."""
     ax = axes(ax, height=1.4 + 0.4 * len(limits))
     percents = [100 * min(1 / limit.room if limit.room else math.inf, MAX_BAR_LENGTH) for limit in limits]
@@ -35,7 +36,7 @@ def _max_rate_text(rate: float) -> str:
     return "unlimited" if math.isinf(rate) else format_count(rate)
 
 
-def draw_latency_by_load(table: "pd.DataFrame", plan: ClusterDescription, title: str, ax: "Axes | None") -> "Axes":
+def draw_latency_by_load(table: pd.DataFrame, plan: ClusterDescription, title: str, ax: Axes | None) -> Axes:
     """Draw a line for each column of read p99s in milliseconds, with the plan's target and peak load."""
     ax = axes(ax)
     rates = table["requests_per_s"]

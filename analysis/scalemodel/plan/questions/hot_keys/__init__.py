@@ -6,9 +6,10 @@ from functools import cached_property
 from typing import Any
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ....display import Shown
 from ....workload import Uniform
 from ...file.descriptions.cluster_description import ClusterDescription
@@ -75,7 +76,7 @@ class HotKeys(Result):
             "busiest_utilisation_with_it": utilisation_with_remedy,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the peak load of each hot key, and the number of sub-keys that it needs.
 
         Returns
@@ -121,7 +122,7 @@ class HotKeys(Result):
         ]
         return {"remedies": Remedies(self, _remarks=remarks)}
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the share of a node's capacity that each hot key uses.
 
         Parameters
@@ -145,7 +146,7 @@ class Remedies(ExtraTable):
         situation, _ = self.answer._analysis.worst
         return f"Busiest {self.answer._analysis.unit}: {situation.label}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row for each remedy."""
         bands = [state.utilisation for state in self.answer.ways.values()]
         return pd.DataFrame(
@@ -157,7 +158,7 @@ class Remedies(ExtraTable):
             }
         )
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the median and the 90% interval over hot key placements."""
         return draw_remedies(self.answer._analysis, self.title, ax)
 

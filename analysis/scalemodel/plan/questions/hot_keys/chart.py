@@ -1,6 +1,9 @@
 """The charts of the load per hot key, and of the effect of each remedy."""
 
-from ...._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy import seaborn as sns
+lazy from matplotlib.axes import Axes
+
 from ....display import PALETTE, axes, plot_text
 from ..answer.charts import bars, label
 from ..answer.tables import row_label
@@ -10,7 +13,7 @@ MIN_SHARE_FOR_LIMIT = 0.3
 """The limit is drawn if the hottest key needs this share of it. Otherwise the bars would be too short to read."""
 
 
-def draw_key_loads(hot: HotKeyAnalysis, ax: "Axes | None") -> "Axes":
+def draw_key_loads(hot: HotKeyAnalysis, ax: Axes | None) -> Axes:
     """Draw a bar for each hot key, with the share of a node's capacity that it uses."""
     label_lines = max(label(name).count("\n") + 1 for name in hot.key_names)
     ax = axes(ax, height=1.8 + 1.6 * label_lines)
@@ -24,10 +27,8 @@ def draw_key_loads(hot: HotKeyAnalysis, ax: "Axes | None") -> "Axes":
     return ax
 
 
-def draw_remedies(hot: HotKeyAnalysis, title: str, ax: "Axes | None") -> "Axes":
+def draw_remedies(hot: HotKeyAnalysis, title: str, ax: Axes | None) -> Axes:
     """Draw the busiest node with each remedy: the median and the 90% interval over the placements of hot keys."""
-    import seaborn as sns
-
     ax = axes(ax, height=1.5 + 0.45 * len(hot.states_by_remedy))
     rows = [
         (row_label(name), 100 * operations_per_request * state.rate / hot.plan.design.speed)

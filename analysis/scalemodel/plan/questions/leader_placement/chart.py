@@ -3,14 +3,15 @@
 import math
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
-from ...._base.lazy import Axes, pd
 from ....display import axes, format_share, format_time
 from ..answer.charts import coloured_table
 from .analysis import LeaderAnalysis, request_shares, write_p50_by_client_region
 
 
-def draw_write_latencies(leader: LeaderAnalysis, ax: "Axes | None") -> "Axes":
+def draw_write_latencies(leader: LeaderAnalysis, ax: Axes | None) -> Axes:
     """Draw a table with a row for each region of the leader, and a column for each region of clients."""
     design = leader.plan.design
     rows = [f"{candidate.region}{' (now)' if candidate is leader.current else ''}" for candidate in leader.ranked]

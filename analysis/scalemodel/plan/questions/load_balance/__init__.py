@@ -5,9 +5,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base.arrays import Floats
 from ...._base.forwarded import forwarded
-from ...._base.lazy import Axes, pd
 from ....display import Shown, band
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..answer.analysis import missed_target_cell
@@ -51,7 +53,7 @@ class LoadBalance(Result):
         return BalanceAnalysis(self.plan, self._question)
 
     @cached_property
-    def _tokens(self) -> "Tokens | None":
+    def _tokens(self) -> Tokens | None:
         """Alternative token assignments, or None if the store has no choice of tokens."""
         choices = self._analysis.token_choices
         return None if choices is None else Tokens(self, choices.options_by_name, choices.current)
@@ -69,7 +71,7 @@ class LoadBalance(Result):
             "better_tokens": None if tokens is None else tokens.better,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the utilisation of the two busiest nodes, the median node and the least busy node, in percent.
 
         Returns
@@ -104,7 +106,7 @@ class LoadBalance(Result):
         """
         return {"tokens": NotApplicable() if self._tokens is None else self._tokens}
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the utilisation of each node, in descending order.
 
         Parameters
@@ -148,7 +150,7 @@ class Tokens(ExtraTable):
         """Return the data on the fullest node as a multiple of the mean, for one entry of `ways`."""
         return self._choices.fullest_with(way)
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return one row for each token assignment."""
         rows = []
         for name, peak in self._choices.peak_by_name.items():
@@ -165,7 +167,7 @@ class Tokens(ExtraTable):
             )
         return pd.DataFrame(rows)
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the excess data on the fullest node, over random token assignments."""
         return draw_token_choices(self._choices, self.title, ax)
 

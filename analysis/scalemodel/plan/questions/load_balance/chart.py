@@ -1,8 +1,10 @@
 """The charts of the load on each node, and of the data by token assignment."""
 
 import numpy as np
+lazy import pandas as pd
+lazy import seaborn as sns
+lazy from matplotlib.axes import Axes
 
-from ...._base.lazy import Axes, pd
 from ....display import PALETTE, axes
 from .analysis import BalanceAnalysis
 from .token_choices import TokenChoices
@@ -10,7 +12,7 @@ from .token_choices import TokenChoices
 MAX_MARKED_NODES = 40
 
 
-def draw_utilisations(balance: BalanceAnalysis, ax: "Axes | None") -> "Axes":
+def draw_utilisations(balance: BalanceAnalysis, ax: Axes | None) -> Axes:
     """Draw the utilisation of each node as planned, with uniform keys, and with the advised change."""
     ax = axes(ax)
     planned = 100 * balance.utilisations
@@ -35,10 +37,8 @@ def draw_utilisations(balance: BalanceAnalysis, ax: "Axes | None") -> "Axes":
     return ax
 
 
-def draw_token_choices(choices: TokenChoices, title: str, ax: "Axes | None") -> "Axes":
+def draw_token_choices(choices: TokenChoices, title: str, ax: Axes | None) -> Axes:
     """Draw the excess data on the fullest node, with a dot for each random draw of the tokens."""
-    import seaborn as sns
-
     ax = axes(ax, height=1.4 + 0.5 * len(choices.options_by_name))
     rows = [(name, 100 * (ratio - 1)) for name, ratios in choices.fullest_by_name.items() for ratio in ratios]
     frame = pd.DataFrame(rows, columns=["tokens", "excess"])

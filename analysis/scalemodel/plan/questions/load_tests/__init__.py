@@ -7,8 +7,10 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ...._planner.fix import Fix
 from ...._planner.moves import NODES
 from ....display import Shown, format_count, format_time
@@ -263,7 +265,7 @@ class LoadTests(Result):
             "next_test_per_s": next_test_rate,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the measured and the planned values, or the profile of the next test if there are no measurements.
 
         Returns
@@ -321,7 +323,7 @@ class LoadTests(Result):
             "next test": self._analysis.next_test if self.found else NotApplicable("The test is shown above"),
         }
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw throughput against concurrency, or the profile of the next test if there are no measurements.
 
         Parameters

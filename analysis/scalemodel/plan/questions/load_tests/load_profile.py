@@ -3,18 +3,19 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ....display import Shown, axes, format_count, format_time
 from ....units import days
 from ....workload import Workload
+lazy from ...file.descriptions.cluster_description import ClusterDescription
 
-if TYPE_CHECKING:
-    from ...file.descriptions.cluster_description import ClusterDescription
+type LazyClusterDescription = ClusterDescription  # in a field, the name itself would be imported at once
 
 DAY_SECONDS = 480.0
 """The duration of the compressed day, in seconds."""
@@ -44,7 +45,7 @@ class LoadCourse(Shown):
         The fraction of the plan's load, such as 0.01 for a test system with 1% of the nodes.
     """
 
-    plan: "ClusterDescription"
+    plan: LazyClusterDescription
     share: float = 1.0
 
     def __post_init__(self) -> None:
@@ -61,7 +62,7 @@ class LoadCourse(Shown):
         highest = max(moment.rate for moment in self.moments)
         return f"A load test of {format_time(self.moments[-1].second)}, with up to {format_count(highest)} requests/s"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the second and the rate of each moment.
 
         Returns
@@ -72,7 +73,7 @@ class LoadCourse(Shown):
         """
         return pd.DataFrame(self.moments, columns=["second", "requests_per_second"])
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the requests per second over the test.
 
         Parameters

@@ -7,8 +7,9 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
-from ...._base.lazy import Axes, pd
 from ...._base.mapping import without_none
 from ...._io.toml import comment, commented, toml
 from ....capacity import USLFit, fit_usl
@@ -116,7 +117,7 @@ class FittedNode(Shown):
         return fit_usl(in_flight, self.load.throughput[usable_points], unit="requests")
 
     @cached_property
-    def _without_failures(self) -> "FittedNode | None":
+    def _without_failures(self) -> FittedNode | None:
         """The fit to the successes alone; None if nothing failed, or if the successes are too few for a fit."""
         if not self.load.everything.failures:
             return None
@@ -431,7 +432,7 @@ class FittedNode(Shown):
         interval = f" ({format_count(low)} to {format_count(high)})" if high > low else ""
         return f"Node capacity is {format_count(value)} operations/s{interval}: {self.capacity.note}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each number: its key, the estimate with its 90% interval, and its source.
 
         Returns
@@ -450,7 +451,7 @@ class FittedNode(Shown):
                 rows.append((f"latency.{side}.{name}", min(low, seconds), seconds, max(high, seconds), note))
         return pd.DataFrame(rows, columns=["key", "low", "value", "high", "known"])
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the fitted latency distributions at low load over the 90% band of the measured ones.
 
         Parameters
@@ -472,7 +473,7 @@ class FittedNode(Shown):
         ax.set_title("Latency at low load")
         return ax
 
-    def plot_throughput(self, ax: "Axes | None" = None) -> "Axes":
+    def plot_throughput(self, ax: Axes | None = None) -> Axes:
         """Draw the throughput over the requests in flight, and the capacity.
 
         Parameters

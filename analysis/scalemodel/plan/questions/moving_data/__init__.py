@@ -5,8 +5,10 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ....display import Shown
 from ....placement import DiskUse
 from ....units import GiB, minutes
@@ -77,7 +79,7 @@ class MovingData(Result):
             "disks_may_fill": analysis.max_mean_disk_use,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the amount of data copied and the duration for each change.
 
         Returns
@@ -105,7 +107,7 @@ class MovingData(Result):
         """
         return {"disks": NotApplicable() if self._analysis.disks is None else Disks(self, self._analysis.disks)}
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw how long the copying takes after each change.
 
         Parameters
@@ -134,10 +136,10 @@ class Disks(ExtraTable):
         return f"The fullest nodes after the failure of {self.use.worst_failure}"
 
     @property
-    def _formatted(self) -> "pd.DataFrame":
+    def _formatted(self) -> pd.DataFrame:
         return super()._formatted.head(MAX_DISKS_SHOWN)
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each node that is left, the fullest first."""
         frame = self.use.to_frame()
         usage_before = 100 * frame["now"]
@@ -146,7 +148,7 @@ class Disks(ExtraTable):
             {"node": frame["node"], f"now_{self._unit}": usage_before, f"after_{self._unit}": usage_after}
         )
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the disk usage of each node before and after the failure."""
         limit = self.answer._analysis.disk_limit
         return draw_disk_use(self.use, ax, limit=limit, is_share_of_disk=self.answer._analysis.disk_now is not None)

@@ -3,8 +3,8 @@
 import math
 
 import numpy as np
+lazy from matplotlib.axes import Axes
 
-from ...._base.lazy import Axes
 from ....display import PALETTE, axes, format_time, plot_text
 from ....placement import DiskUse
 from ....units import minutes
@@ -15,7 +15,7 @@ ROOM_FOR_TEXT = 1.3
 """The end of an axis as a multiple of the largest value, which leaves room for a legend or a label."""
 
 
-def draw_copying_times(copying: CopyingAnalysis, ax: "Axes | None") -> "Axes":
+def draw_copying_times(copying: CopyingAnalysis, ax: Axes | None) -> Axes:
     """Draw a bar for each event, which ends when the last node has finished copying."""
     ax = axes(ax, height=2.2)
     transfers = copying.copying_by_event
@@ -35,7 +35,7 @@ def _duration_text(seconds: float) -> str:
     return format_time(seconds) if math.isfinite(seconds) else "never ends"
 
 
-def draw_disk_use(use: DiskUse, ax: "Axes | None", *, limit: float, is_share_of_disk: bool) -> "Axes":
+def draw_disk_use(use: DiskUse, ax: Axes | None, *, limit: float, is_share_of_disk: bool) -> Axes:
     """Draw the data of each node before and after the worst failure, as a share of its disk or of the mean node."""
     ax = axes(ax)
     frame = use.to_frame()

@@ -5,8 +5,10 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ...._planner.fix import Fix
 from ...._planner.moves import CONSISTENCY, KeyChange
 from ....display import Shown, format_count, format_share
@@ -262,7 +264,7 @@ class QuorumChoice(Result):
             "older_zone_per_s": analysis.older_zone_rate,
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each quorum system.
 
         Returns
@@ -275,7 +277,7 @@ class QuorumChoice(Result):
         """
         return self._frame_of(self._analysis.ways)
 
-    def _frame_of(self, ways: QuorumWays) -> "pd.DataFrame":
+    def _frame_of(self, ways: QuorumWays) -> pd.DataFrame:
         limit = self.plan.targets.utilisation
         return with_target_column(ways.to_frame(), "busy_percent", limit and 100 * limit).rename(columns=COLUMN_NAMES)
 
@@ -299,7 +301,7 @@ class QuorumChoice(Result):
             )
         }
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the maximum throughput of each quorum system.
 
         Parameters

@@ -39,7 +39,7 @@ class PlannedWays(QuorumWays):
     planned_read_fraction: float = field(kw_only=True, repr=False)
 
     @classmethod
-    def of(cls, model: Model, capacities: Sequence[float], read_fraction: float, resilience: int) -> "PlannedWays":
+    def of(cls, model: Model, capacities: Sequence[float], read_fraction: float, resilience: int) -> PlannedWays:
         """Return the quorum systems at the peak of a model with majorities."""
         one_set = cls(
             capacities,

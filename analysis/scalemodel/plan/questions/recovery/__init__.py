@@ -6,8 +6,10 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
 from ....display import Shown, format_time
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
 from ...cluster_model.state.state import Model
@@ -73,7 +75,7 @@ class RecoveryByClients(Result):
             "highest_utilisation_with_change": max_utilisations[best_name],
         }
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return the recovery time, the failed requests and the highest recoverable utilisation of each setting.
 
         Returns
@@ -124,7 +126,7 @@ class RecoveryByClients(Result):
         """
         return {"calls": self._analysis.planned_recovery}
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the share of the requests that is served, with each setting.
 
         Parameters

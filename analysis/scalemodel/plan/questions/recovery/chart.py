@@ -1,9 +1,9 @@
 """The chart of the recovery with each client setting."""
 
 import numpy as np
+lazy from matplotlib.axes import Axes
 
 from ...._base.arrays import Floats
-from ...._base.lazy import Axes
 from ....display import axes, format_time, plot_text
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
 from ...wording.text import joined
@@ -12,7 +12,7 @@ from .analysis import AS_PLANNED, RecoveryAnalysis
 MIN_SECONDS_AFTER_OUTAGE = 60.0
 
 
-def draw_recoveries(analysis: RecoveryAnalysis, ax: "Axes | None") -> "Axes":
+def draw_recoveries(analysis: RecoveryAnalysis, ax: Axes | None) -> Axes:
     """Draw the share of the requests that is served over time, until shortly after the last recovery."""
     ax = axes(ax)
     outage = analysis.outage

@@ -3,8 +3,8 @@
 import math
 
 import numpy as np
+lazy from matplotlib.axes import Axes
 
-from ...._base.lazy import Axes
 from ...._base.mapping import without_none
 from ....display import axes
 from ....latency import Histogram, Latency, fan_out
@@ -14,7 +14,7 @@ DEEPEST_SHARE = 1e-3
 """The chart ends at the p99.9."""
 
 
-def draw_latencies(tail: TailAnalysis, ax: "Axes | None") -> "Axes | None":
+def draw_latencies(tail: TailAnalysis, ax: Axes | None) -> Axes | None:
     """Draw the latency of a read and of a page at peak. Return None if reads go unanswered."""
     if tail.peak.reads is None or math.isinf(tail.read_p99):
         return None

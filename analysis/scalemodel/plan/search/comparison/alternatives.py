@@ -94,7 +94,7 @@ class ComparedOption:
             sized_keys=self._sized_keys,
         )
 
-    def sized(self, choice: MoveChoice = RESIZES) -> "ComparedOption":
+    def sized(self, choice: MoveChoice = RESIZES) -> ComparedOption:
         """Return the option with the best resize that lasts until its horizon, or with a note that there is none."""
         decision = self._record.decision
         if target_beyond_resizes(decision.planned, choice) is not None:
@@ -123,13 +123,13 @@ class ComparedOption:
             lasts_horizon=search.lasts_horizon or search.over_budget is not None,
         )
 
-    def _sized_for_load(self, choice: MoveChoice) -> "ComparedOption":
+    def _sized_for_load(self, choice: MoveChoice) -> ComparedOption:
         """Return an option that fails at every size with the size that its load and data need, if there is one."""
         fix = resize_for_load(self.plan, choice)
         option = self if fix is None else replace(self._with_sizes(fix.change), _fits_load=True)
         return replace(option, note="No number of nodes is enough.", has_no_size=True)
 
-    def _with_sizes(self, sizes: Mapping[str, Any]) -> "ComparedOption":
+    def _with_sizes(self, sizes: Mapping[str, Any]) -> ComparedOption:
         change = self.plan._by_full_keys(sizes)
         return replace(self, plan=self.plan._varied(sizes), changes={**self.changes, **change}, _sized_keys=(*change,))
 

@@ -38,7 +38,7 @@ class Column(NamedTuple):
 
     head: str
     cells: Sequence[TableEntry]
-    narrow: "Column | None" = None
+    narrow: Column | None = None
     is_optional: bool = False
 
     @property
@@ -272,7 +272,7 @@ def _laid_out(columns: Sequence[Column], labels: RowLabels) -> str:
         if len(label) > label_width:
             yield from textwrap.wrap(label, WIDTH)
             label = ""
-        yield (label.ljust(label_width) + "".join(map(str.rjust, cells, widths))).rstrip()
+        yield (label.ljust(label_width) + "".join(map(str.rjust, cells, widths, strict=False))).rstrip()
 
     heads = [column.head.splitlines() for column in columns]
     if all(len(column.label) <= column.width for column in columns):

@@ -4,7 +4,8 @@ import math
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from ...._base.lazy import Axes
+lazy from matplotlib.axes import Axes
+
 from ....display import PALETTE, axes, format_count, plot_text
 from .cluster_figures import Row
 
@@ -22,7 +23,7 @@ class DesignBar(NamedTuple):
     remark: str = ""
 
 
-def plot_bars(bars: Sequence[DesignBar], title: str, cost_label: str, ax: "Axes | None") -> "Axes":
+def plot_bars(bars: Sequence[DesignBar], title: str, cost_label: str, ax: Axes | None) -> Axes:
     """Draw the cost of each design, or its nodes if no cost is known. One that misses a target has another colour."""
     has_costs = any(not math.isnan(bar.cost) for bar in bars)
     lengths = [bar.cost if has_costs else bar.nodes for bar in bars]
@@ -47,7 +48,7 @@ class FrontAxis(NamedTuple):
     value_text: Callable[[float], str]
 
 
-def plot_front(rows: Sequence[Row], x: FrontAxis, y: FrontAxis, ax: "Axes | None") -> "Axes":
+def plot_front(rows: Sequence[Row], x: FrontAxis, y: FrontAxis, ax: Axes | None) -> Axes:
     """Draw two objectives of the Pareto-optimal designs against each other."""
     ax = axes(ax)
     ax.plot([row[x.column] for row in rows], [row[y.column] for row in rows], "o-", drawstyle="steps-post")

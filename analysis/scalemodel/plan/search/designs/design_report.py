@@ -4,7 +4,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ...._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._base.terminal import bullet, wrap
 from ....display import html_table, html_text, small
 from ...evaluation.display.option_table import options_html, options_text
@@ -15,6 +17,8 @@ from ...wording.note import texts_of, updated
 from ...wording.text import joined, listed
 from .cluster_figures import AT_PEAK_NOTE, design_table, table_and_notes
 from .search_result import SearchSummary, keys_text
+
+type LazyAxes = Axes  # in a field, the name itself would be imported at once
 
 MAX_LINES = 40
 """The lines of a result's text, beyond which optional notes are left out."""
@@ -63,7 +67,7 @@ class DesignReport:
 
     title: str
     advice: Sequence[str]
-    plot: Callable[["Axes | None"], "Axes"]
+    plot: Callable[[LazyAxes | None], LazyAxes]
     columns: Mapping[str, list[str]] = field(default_factory=dict)
     compares_figures: bool = False
     cost_note: str = ""

@@ -5,7 +5,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from ...._base.lazy import Axes, pd
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
+
 from ...._planner.fix import Fix
 from ....display import Shown
 from ...cluster_model.design.design import Design
@@ -109,11 +111,11 @@ class Designs(Shown):
         return self.options.recommended
 
     @cached_property
-    def table(self) -> "pd.DataFrame":
+    def table(self) -> pd.DataFrame:
         """The result of `to_frame`."""
         return pd.DataFrame(self._find_rows())
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return a row for each design. `optimize` has only the best design, unless it has a confidence.
 
         Returns
@@ -164,7 +166,7 @@ class Designs(Shown):
         # An evaluation has a title and options of its own, which those of the search replace.
         return fields | {"title": report.title} | report.json_fields | self.options.to_dict()
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the designs of `explore`, the front of `pareto`, or the share of each limit that the optimum uses.
 
         Parameters

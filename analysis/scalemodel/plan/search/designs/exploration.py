@@ -6,7 +6,7 @@ from concurrent.futures import Executor
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ...._planner.fix import Fix
 from ...._sweeps.stated import SEARCH_KEY, set_origin, stated_keys
@@ -31,9 +31,7 @@ from .exploration_report import exploration_report, row_rank
 from .search_options import proposal_rank
 from .search_result import MAX_PROPOSALS
 from .stored_search import with_origin
-
-if TYPE_CHECKING:
-    from ...file.descriptions.cluster_description import ClusterDescription
+lazy from ...file.descriptions.cluster_description import ClusterDescription
 
 
 def describe(
@@ -65,7 +63,7 @@ def _infeasible_row(design: Design, reason: str) -> dict[str, Any]:
 
 
 def explore(
-    design: "Design | Space | ClusterDescription",
+    design: Design | Space | ClusterDescription,
     workload: Workload | None = None,
     targets: Targets | None = None,
     *,

@@ -6,7 +6,7 @@ from concurrent.futures import Executor
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ...._base import check as _check
 from ...._planner.checks import Check, Target, holds, missed_checks
@@ -34,9 +34,7 @@ from .designs import Designs
 from .exploration import describe_designs
 from .search_result import SearchSummary, keys_text, plan_estimates
 from .stored_search import with_origin
-
-if TYPE_CHECKING:
-    from ...file.descriptions.cluster_description import ClusterDescription
+lazy from ...file.descriptions.cluster_description import ClusterDescription
 
 MAX_CLOSEST_DESIGNS = 50
 """The number of designs among which the closest is chosen, if none meets all targets."""
@@ -55,7 +53,7 @@ def design_text(design: Design) -> str:
 
 
 def optimize(
-    space: "Design | Space | ClusterDescription",
+    space: Design | Space | ClusterDescription,
     workload: Workload | None = None,
     targets: Targets | None = None,
     objective: str = "cost",

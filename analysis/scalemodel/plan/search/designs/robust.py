@@ -4,7 +4,7 @@ import math
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -27,16 +27,14 @@ from .designs import Designs, Hedge
 from .optimum import design_text
 from .scenario_sizes import COST_DECIMALS, ScenarioSizes
 from .search_result import MAX_PROPOSALS, SearchSummary, plan_estimates
-
-if TYPE_CHECKING:
-    from ...file.descriptions.cluster_description import ClusterDescription
+lazy from ...file.descriptions.cluster_description import ClusterDescription
 
 MAX_UNCERTAIN_DESIGNS = 5_000
 """Designs that are sized in every scenario."""
 
 
 def optimize_robust(
-    plan: "ClusterDescription", confidence: float = 0.95, worlds: int = 512, objective: str = "cost", *, seed: int = 0
+    plan: ClusterDescription, confidence: float = 0.95, worlds: int = 512, objective: str = "cost", *, seed: int = 0
 ) -> Designs:
     """Find the cheapest design that meets all targets with a given probability under uncertain inputs.
 
@@ -80,7 +78,7 @@ def optimize_robust(
 
 
 def optimize_robust_among(
-    plan: "ClusterDescription",
+    plan: ClusterDescription,
     confidence: float,
     objective: str,
     executor: Any = None,
@@ -98,7 +96,7 @@ def optimize_robust_among(
 
 
 def _search(
-    plan: "ClusterDescription",
+    plan: ClusterDescription,
     confidence: float,
     objective: str,
     choices: Mapping[str, Any],

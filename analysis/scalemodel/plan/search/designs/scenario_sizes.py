@@ -89,7 +89,7 @@ class ScenarioSizes:
         for index in steps(np.flatnonzero(~self.is_exact).tolist(), "Sizing designs"):
             self.size_exactly(index)
 
-    def _update(self, screen: "_ScenarioScreen") -> Ints:
+    def _update(self, screen: _ScenarioScreen) -> Ints:
         is_bound = ~self.is_exact[screen.indices]
         indices = screen.indices[is_bound]
         nodes = np.maximum(screen.min_nodes()[is_bound], self._nodes_for_data[indices])

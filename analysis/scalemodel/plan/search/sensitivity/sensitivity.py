@@ -4,12 +4,14 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
-from ...._base.lazy import Axes, pd
+from ...._base.arrays import LazyFrame
 from ...._base.mapping import without_none
 from ...._base.progress import steps
 from ...._base.terminal import bullet, table_text, wrap
@@ -24,9 +26,7 @@ from ...wording.note import texts_of
 from ...wording.text import counted, joined
 from ..designs.search_result import horizon_of
 from .sensitivity_inputs import SystemVariations, VariedInput, cluster_inputs, display_value
-
-if TYPE_CHECKING:
-    from ...file.descriptions.system_description import SystemDescription
+lazy from ...file.descriptions.system_description import SystemDescription
 
 DEFAULT_SWING = 0.25
 """Share by which the sensitivity analysis varies an input without quantiles."""
@@ -49,7 +49,7 @@ class Tornado(Shown):
         The nodes needed with the plan's own values. It is infinite if nodes alone are not enough.
     """
 
-    table: "pd.DataFrame"
+    table: LazyFrame
     nodes: float
     _horizon: str = ""
     _note: str = ""
@@ -77,7 +77,7 @@ class Tornado(Shown):
         ]
         return f"{self._horizon}Input with the largest effect: {top_input['key']}. {'. '.join(end_sentences)}"
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return `table`, which has a row for each input, the most sensitive first.
 
         Returns
@@ -109,7 +109,7 @@ class Tornado(Shown):
         return columns
 
     @property
-    def in_words(self) -> "pd.DataFrame":
+    def in_words(self) -> pd.DataFrame:
         """A formatted version of `table`."""
         return pd.DataFrame(self._columns)
 
@@ -128,7 +128,7 @@ class Tornado(Shown):
         warnings = (wrap(note, others="  ") for note in self._input_notes)
         return "\n".join([wrap(f"{self.title}."), *warnings, "", table, "", "Notes:", *map(bullet, self._notes)])
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw a tornado chart: the nodes needed at both ends of each input. An infeasible end leaves the axes.
 
         Parameters
@@ -228,7 +228,7 @@ def tornado_of(plan: BaseDescription, swing: float = DEFAULT_SWING, decision: De
     return replace(tornado, table=table, _horizon=horizon_of(plan), _resizes=labels, _input_notes=notes)
 
 
-def _by_resizes(table: "pd.DataFrame", resizes: Mapping[tuple[str, float] | None, Fix[Any]]) -> "pd.DataFrame":
+def _by_resizes(table: pd.DataFrame, resizes: Mapping[tuple[str, float] | None, Fix[Any]]) -> pd.DataFrame:
     """Rank the inputs by how much their two resizes differ in cost, if nodes alone are enough in no case."""
     if not np.isinf(table[["nodes_low", "nodes_high"]].to_numpy()).all():
         return table
@@ -278,7 +278,7 @@ def _cluster_nodes_with(plan: ClusterDescription, varied_input: VariedInput, val
     return _cluster_nodes(varied_input.applied_to(plan, value))
 
 
-def _table(inputs: Sequence[VariedInput], nodes_with: Callable[[VariedInput, Any], float]) -> "pd.DataFrame":
+def _table(inputs: Sequence[VariedInput], nodes_with: Callable[[VariedInput, Any], float]) -> pd.DataFrame:
     """Return a row for each input, the most sensitive first. Of equally sensitive ones, defaults come first."""
     rows = []
     for varied_input in steps(inputs, "Varying inputs"):

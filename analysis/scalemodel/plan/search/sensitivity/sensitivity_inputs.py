@@ -27,7 +27,7 @@ from ...system_model.measurements import AVAILABILITY, TIMES
 from ...system_model.sizes import file_key, store_key
 from ...system_model.store_component import StoreRules
 from ..designs.system_search import SystemSizer, nodes_of
-from .varied_history import P, with_forecast_of
+from .varied_history import with_forecast_of
 
 TIME_KEYS = re.compile(r"p\d+|mean|value|constant|scale|read|write|(write_)?per_kb")
 """Keys of a latency or of a CPU cost whose values are times."""
@@ -78,7 +78,7 @@ class VariedInput(NamedTuple):
         """Return the change that gives the input a value."""
         return {self.key: value, **self.held}
 
-    def applied_to(self, plan: P, value: Any) -> P:
+    def applied_to[P: BaseDescription](self, plan: P, value: Any) -> P:
         """Return a plan in which the input has a value. A history keeps its band, as it does in the plan itself."""
         return with_forecast_of(plan, plan._varied(self.keys_for(value)))
 

@@ -4,10 +4,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 import numpy as np
+lazy import pandas as pd
+lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
 from ...._base.arrays import Floats
-from ...._base.lazy import Axes, pd
 from ....display import PALETTE, Shown, axes, format_share, format_time
 from ....errors import InputError
 from ...cluster_model.checks.highest_rates import highest_rate
@@ -97,7 +98,7 @@ class Fullness(Shown):
             f"read p99 is {format_time(idle_p99)} when idle and {format_time(loaded_p99)} at 90% of that load."
         )
 
-    def to_frame(self) -> "pd.DataFrame":
+    def to_frame(self) -> pd.DataFrame:
         """Return by mean utilisation: that of the busiest node, and the read p99 of typical keys and of the hottest.
 
         Returns
@@ -137,7 +138,7 @@ class Fullness(Shown):
         read_latencies = [self.model.under(rate, lost).loaded.reads for rate in rates]
         return np.array([getattr(latency, key).quantile(0.99) for latency in read_latencies])
 
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
+    def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the read p99 over the utilisation, for typical keys and the hottest, with and without the failure.
 
         Parameters

@@ -4,15 +4,12 @@ An override has no band, so it cannot be compared with the plan itself: more loa
 """
 
 from dataclasses import dataclass, replace
-from typing import TypeVar
 
 import numpy as np
 
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.calendar import Calendar
 from ...history.trend import Trend, TrendPaths
-
-P = TypeVar("P", bound=BaseDescription)
 
 
 @dataclass(frozen=True, eq=False)
@@ -29,7 +26,7 @@ class VariedTrend(Trend):
         return TrendPaths(self.peak_factor * growth * peak, growth * mean)
 
 
-def with_forecast_of(plan: P, varied: P) -> P:
+def with_forecast_of[P: BaseDescription](plan: P, varied: P) -> P:
     """Return a varied plan with the history that its variation has replaced. Any other plan stays as it is."""
     trend = plan._timeline.load
     if trend is None or varied._timeline.load is not None:
