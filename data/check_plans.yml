@@ -31,14 +31,14 @@ jobs:
           fetch-depth: 2  # a pull request is checked out as a merge, whose first parent is the base branch
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version: "3.15"
           cache: pip
           cache-dependency-path: .github/workflows/*.yml
       # What `check` and `evaluate` import. The last three are only for a recovery target or a trace.
       - run: >-
-          pip install --no-compile "numpy>=2" "scipy>=1.15" "click>=8.2" "pydantic>=2.11" "pyyaml>=6"
-          "webencodings>=0.5.1" "xopen>=2.1" "xxhash>=3.5"
-          "numba>=0.62" "pandas>=2.2.2" "pyarrow>=18"
+          pip install --no-compile "numpy>=2.5.5" "scipy>=1.18.1" "click>=8.5.1" "pydantic>=2.14.4" "pyyaml>=6.0.5"
+          "webencodings>=0.6.1" "xopen>=2.1" "xxhash>=4.1"
+          "numba>=0.68.1" "pandas>=3.1.2" "pyarrow>=27"
       - run: pip install --no-compile --no-deps "$SCALEMODEL"
       # If a plan names the JSON of Terraform or rendered manifests that are not in git, write them here.
       - name: Write the job summary
@@ -79,7 +79,7 @@ jobs:
       - if: hashFiles('plans/**/*.ipynb')  # pytest fails if it finds nothing to run
         uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version: "3.15"
           cache: pip
           cache-dependency-path: .github/workflows/*.yml
       - if: hashFiles('plans/**/*.ipynb')

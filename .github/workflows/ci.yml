@@ -33,13 +33,15 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - uses: actions/cache@v4
         with:
           path: .cache/numba
           key: numba-${{ matrix.part }}-${{ hashFiles('analysis/**/_kernels/*.py', 'analysis/**/_base/jit.py', 'requirements.lock') }}
       - run: .ci/install_servers
         if: matrix.part != 'lint' && matrix.part != 'wheel'
+      - run: ./dev install libcachesim
+        if: matrix.part == 'tests' || matrix.part == 'slow-others' || matrix.part == 'elsewhere'
       - run: ${{ matrix.command }}
       - uses: actions/upload-pages-artifact@v4
         if: matrix.part == 'slow-others'
@@ -56,7 +58,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - uses: actions/cache@v4
         with:
           path: .cache/numba
@@ -73,7 +75,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version: "3.15"
       - run: pip install uv
       - run: uv venv
       - run: uv pip install -r requirements.lock -e .

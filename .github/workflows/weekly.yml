@@ -1,5 +1,5 @@
 # Runs all tiers of tests, with seeds that CI has not tried. Each failure prints what is needed to repeat it.
-# Also runs the tests that need the public data sets, and the tests with the lowest and the newest allowed versions.
+# Also runs the tests that need the public data sets, and the tests with the newest libraries.
 name: Weekly
 on:
   schedule:
@@ -19,24 +19,20 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - run: .ci/install_servers
+      - run: ./dev install libcachesim
       - name: Download the public data sets into the user's cache
         run: |
           pip install .
           python -c "from scalemodel import datasets; [datasets.fetch(name) for name in datasets.names()]"
       - run: ./dev ${{ matrix.command }}
-  versions:
-    strategy:
-      fail-fast: false
-      matrix:
-        versions: [lowest, newest]
+  newest:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
       - run: pipx install uv
-      - run: .ci/test_versions ${{ matrix.versions }}
+      - run: .ci/test_newest
       - name: Run each packaged notebook alone, with ipywidgets 7
-        if: matrix.versions == 'lowest'
         run: .ci/test_wheel notebooks/[01]*.ipynb notebooks/81_*.ipynb

@@ -185,7 +185,7 @@ def mixed_stages(rng: Random, profile: str) -> LoadTest:
         loads = np.exp(rng.uniform(np.log(0.02), np.log(0.4))) * (0.6 - 0.4 * np.cos(np.arange(count) * np.pi / 6))
     rates = shares * (loads / (shares @ costs))[:, None]
     scale = REQUESTS_AT_CAPACITY / 2 / seconds / rates.sum(axis=1).mean()
-    kinds = {f"/{page}": cost * workers / scale for page, cost in zip(PAGES, costs, strict=False)}
+    kinds = {f"/{page}": float(cost * workers / scale) for page, cost in zip(PAGES, costs, strict=False)}
     edges = np.linspace(0, seconds, count + 1)
     return labelled_test(features, open_loop(rng, workers, kinds, scale * rates, edges, features), workers, edges)
 

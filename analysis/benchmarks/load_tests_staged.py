@@ -133,7 +133,8 @@ def staged_test(seed: int) -> LoadTest:
     mean, sigma = workers / capacity, rng.choice([0, 0.3, 0.5, 0.8])  # 0 stands for exponential times
     size = 3 * REQUESTS_AT_CAPACITY
     work = mean * (rng.lognormal(-(sigma**2) / 2, sigma, size) if sigma else rng.exponential(1, size))
-    timeout = max(rng.choice([1, 2, 5]), 20 * mean) if has["client timeout"] or has["hung requests"] else np.inf
+    has_timeout = has["client timeout"] or has["hung requests"]
+    timeout = max(float(rng.choice([1, 2, 5])), 20 * mean) if has_timeout else np.inf
     is_hung = rng.random(size) < has["hung requests"] * rng.uniform(0.02, 0.04)
     is_error = rng.random(size) < has["background errors"] * rng.uniform(0.002, 0.03)
     warm_up, slowdown = has["warm-up"] * rng.uniform(0.04, 0.12) * seconds, rng.uniform(2, 4)
@@ -145,7 +146,7 @@ def staged_test(seed: int) -> LoadTest:
     gap_start, gap = rng.uniform(0.15, 0.9) * seconds, has["sender pauses"] * rng.uniform(1, 4)
     expiry = extra_rng.uniform(0.15, 0.85) * seconds if has["expired token"] else np.inf
 
-    think = max(rng.choice([0.5, 1, 3]), 2 * mean)
+    think = max(float(rng.choice([0.5, 1, 3])), 2 * mean)
     thinks = (think * rng.uniform(0.5, 1.5, size)).tolist()
     if has["closed loop"]:  # a user who joins sends within one think time
         users = np.round(loads * capacity * (think + mean)).astype(int).tolist()

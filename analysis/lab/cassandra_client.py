@@ -6,7 +6,6 @@ import os
 import random
 import socket
 import time
-import warnings
 from collections.abc import Mapping, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass
@@ -14,15 +13,13 @@ from types import TracebackType
 from typing import Any, Self
 
 import numpy as np
+lazy from cassandra import ConsistencyLevel, policies  # only a live experiment needs the driver
+lazy from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile
 
 from scalemodel._base.arrays import Floats
 
 from .cassandra_cluster import CassandraCluster
 from .cassandra_model import SPECULATION_SECONDS
-
-with warnings.catch_warnings(action="ignore"):  # the driver tries event loops that are deprecated
-    from cassandra import ConsistencyLevel, policies
-    from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile
 
 TIMEOUT_SECONDS = 12
 VALUE_BYTES = 1000

@@ -14,7 +14,7 @@ from .cassandra_model import HELD_OUT_CONDITIONS
 from .journal import Journal
 from .servers import Servers
 
-PROGRAMS = java.PROGRAMS
+PROGRAMS = java.CASSANDRA_PROGRAMS
 RELEASES = cassandra_cluster.RELEASES
 SECONDS = 230
 

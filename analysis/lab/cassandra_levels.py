@@ -26,7 +26,7 @@ from .cassandra_model import Condition, Reading
 from .journal import Journal
 from .servers import Servers
 
-PROGRAMS = java.PROGRAMS
+PROGRAMS = java.CASSANDRA_PROGRAMS
 RELEASES = cassandra_cluster.RELEASES
 SECONDS = 470
 

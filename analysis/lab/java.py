@@ -12,6 +12,7 @@ import pooch  # type: ignore[import-untyped]
 from .servers import Servers, find
 
 PROGRAMS = ("java", "mvn")
+CASSANDRA_PROGRAMS = (*PROGRAMS, "cassandra-driver")
 
 RUNS = 3
 

@@ -117,8 +117,8 @@ def partition_predictions() -> dict[str, tuple[float, str]]:
     predictions: dict[str, tuple[float, str]] = {}
     for brokers in PLACEMENT_BROKERS:
         members = _topic(brokers).design.tables.shards.members
-        predictions[FULLEST_BROKER.format(brokers)] = (np.bincount(members.ravel()).max(), "")
-        predictions[BUSIEST_LEADER.format(brokers)] = (np.bincount(members[:, 0]).max(), "")
+        predictions[FULLEST_BROKER.format(brokers)] = (int(np.bincount(members.ravel()).max()), "")
+        predictions[BUSIEST_LEADER.format(brokers)] = (int(np.bincount(members[:, 0]).max()), "")
     failover = _topic(FAILOVER_BROKERS).failover()
     predictions[STALLED] = (failover.to_frame()["stalled_writes_percent"].iloc[0], "%")
     predictions |= {STALL.format(role): (failover.takeover, "s") for role in ROLES}

@@ -66,8 +66,8 @@ def _measure_placement(client: KafkaClient, journal: Journal, brokers: int) -> N
         name = f"placed-{brokers}-{number}"
         topics.append(np.array(client.create_topic(name, model.PARTITIONS, replication_factor=3)))
         client.delete_topic(name)
-    journal.measure(model.FULLEST_BROKER.format(brokers), [np.bincount(topic.ravel()).max() for topic in topics])
-    journal.measure(model.BUSIEST_LEADER.format(brokers), [np.bincount(topic[:, 0]).max() for topic in topics])
+    journal.measure(model.FULLEST_BROKER.format(brokers), [int(np.bincount(topic.ravel()).max()) for topic in topics])
+    journal.measure(model.BUSIEST_LEADER.format(brokers), [int(np.bincount(topic[:, 0]).max()) for topic in topics])
 
 
 def _measure_killed_broker(client: KafkaClient, journal: Journal) -> None:

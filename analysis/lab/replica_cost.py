@@ -18,7 +18,7 @@ from .cassandra_cluster import CassandraCluster
 from .journal import Journal
 from .servers import Servers
 
-PROGRAMS = java.PROGRAMS
+PROGRAMS = java.CASSANDRA_PROGRAMS
 RELEASES = cassandra_cluster.RELEASES
 SECONDS = 370
 

@@ -13,6 +13,10 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Mapping, Sequence
+from functools import cache
+from glob import glob
+from importlib import metadata
+from importlib.util import find_spec
 from pathlib import Path
 from types import TracebackType
 from typing import Self
@@ -43,6 +47,14 @@ PACKAGES = {
 CONDA_PACKAGES = {"mongod": "mongodb", "rabbitmq-server": "rabbitmq-server"}
 """The conda-forge package of each program that Debian lacks, or has only in an old version."""
 
+DRIVERS = {"cassandra-driver": "cassandra"}
+"""The module of each client that `./dev install` builds."""
+
+JAVA_RELEASE = "17"
+"""Cassandra 5.0 does not start on a later Java. Kafka was measured on the same one."""
+
+JAVA_HOMES = "/usr/lib/jvm/*"
+
 VERSION = {"haproxy": "-v", "memcached": "-V", "nginx": "-v", "varnishd": "-V"}
 """The version option of the programs that do not accept ``--version``."""
 
@@ -61,8 +73,26 @@ PATIENCE = 10.0
 
 def find(program: str) -> str | None:
     """Return the path of a program. Search PATH, the conda environment, sbin and Debian's PostgreSQL folders."""
-    folders = [os.environ.get("PATH", ""), *conda_folder(), "/usr/sbin", "/usr/local/sbin", *debian_folders()]
+    if program in DRIVERS:
+        module = find_spec(DRIVERS[program])
+        return module.origin if module else None
+    folders = [*os.get_exec_path(), *conda_folder(), "/usr/sbin", "/usr/local/sbin", *debian_folders()]
+    if program == "java":
+        return _find_java(folders)
     return shutil.which(program, path=os.pathsep.join(folders))
+
+
+def _find_java(folders: Sequence[str]) -> str | None:
+    """Return the first Java of `JAVA_RELEASE`. Also search JAVA_HOME and Debian's folders, as the default is newer."""
+    homes = [*filter(None, [os.environ.get("JAVA_HOME")]), *sorted(glob(JAVA_HOMES))]
+    paths = (shutil.which("java", path=folder) for folder in [*folders, *(f"{home}/bin" for home in homes)])
+    return next((path for path in paths if path and _is_java_release(path)), None)
+
+
+@cache
+def _is_java_release(path: str) -> bool:
+    output = subprocess.run([path, "--version"], capture_output=True, text=True).stdout
+    return re.match(rf"\S+ {JAVA_RELEASE}\b", output) is not None
 
 
 def conda_folder() -> list[str]:
@@ -74,13 +104,19 @@ def conda_folder() -> list[str]:
 def missing(programs: Sequence[str]) -> str:
     """Return the command that installs the missing programs, or an empty string if none is missing."""
     lack = [program for program in programs if find(program) is None]
-    sources = {"sudo apt-get install": PACKAGES, "conda install -c conda-forge": CONDA_PACKAGES}
+    sources = {
+        "sudo apt-get install": PACKAGES,
+        "conda install -c conda-forge": CONDA_PACKAGES,
+        "./dev install": {driver: driver for driver in DRIVERS},
+    }
     lines = {line: [packages[program] for program in lack if program in packages] for line, packages in sources.items()}
     return " && ".join(f"{line} {' '.join(names)}" for line, names in lines.items() if names)
 
 
 def version(program: str) -> str:
     """Return a program's name and version, such as ``"redis 7.0.15"``."""
+    if program in DRIVERS:
+        return f"{program} {metadata.version(program)}"
     path = find(program) or program
     if program in VERSION_FILES:
         said = " ".join(file.name for file in Path(path).resolve().parents[1].glob(VERSION_FILES[program]))

@@ -60,7 +60,7 @@ def error_of(call, names):
 def test_a_wrong_name_or_keyword_raises_the_usual_error(call, kind, text, names):
     error = error_of(call, names)
     assert type(error) is kind
-    assert str(error).startswith(text)  # Python 3.13 adds its own suggestion
+    assert str(error).startswith(text)  # Python adds its own suggestion
     assert "\n" not in str(error)
 
 

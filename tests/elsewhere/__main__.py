@@ -48,7 +48,9 @@ def moved_libm(folder: Path, seed: str) -> str:
     library = folder / "last_bits.so"
     chosen = [f"-DSEED={seed}", f"-DBITS={os.environ.get('LAST_BITS', '1')}"]
     link = ["-Wl,--no-as-needed", "-lm", "-ldl"]
-    subprocess.run(["cc", "-O2", "-fPIC", "-shared", *chosen, HERE / "last_bits.c", "-o", library, *link], check=True)
+    subprocess.run(
+        ["cc", "-std=c23", "-O2", "-fPIC", "-shared", *chosen, HERE / "last_bits.c", "-o", library, *link], check=True
+    )
     return str(library)
 
 

@@ -10,17 +10,34 @@ from lab.__main__ import main
 from lab.servers import Servers, free_ports, missing
 from recorded_runs import factor
 
-needs_java = pytest.mark.skipif(bool(missing(java.PROGRAMS)), reason=f"needs: {missing(java.PROGRAMS)}")
+
+def needs(programs):
+    return pytest.mark.skipif(bool(missing(programs)), reason=f"needs: {missing(programs)}")
+
+
+def test_the_lab_takes_java_17_whatever_the_default_is(monkeypatch, tmp_path):
+    for release in ("25.0.1", "17.0.16", "171"):
+        program = tmp_path / release / "bin" / "java"
+        program.parent.mkdir(parents=True)
+        program.write_text(f"#!/bin/sh\necho openjdk {release} 2026-07-21\n", encoding="utf-8")
+        program.chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path / "25.0.1" / "bin"))
+    monkeypatch.delenv("JAVA_HOME", raising=False)
+    monkeypatch.delenv("CONDA_PREFIX", raising=False)
+    monkeypatch.setattr(servers, "JAVA_HOMES", f"{tmp_path}/*")
+    assert servers.find("java") == str(tmp_path / "17.0.16" / "bin" / "java")
+    (tmp_path / "17.0.16" / "bin" / "java").unlink()
+    assert missing(["java"]) == "sudo apt-get install openjdk-17-jre-headless"
 
 
 @pytest.mark.parametrize("store", ["cassandra", "kafka"])
 def test_without_java_the_lab_says_what_to_install(monkeypatch, capsys, store):
-    pytest.importorskip("confluent_kafka")
     monkeypatch.setattr(servers, "find", lambda program: None)
     assert main([store]) == 0
     advice = "Run: sudo apt-get install openjdk-17-jre-headless maven"
     output = capsys.readouterr().out
-    assert output.count(f"{advice}\n") == (4 if store == "cassandra" else 3)
+    assert output.count(f"{advice} && ./dev install cassandra-driver\n") == 4 * (store == "cassandra")
+    assert output.count(f"{advice}\n") == 3 * (store == "kafka")
     assert output.count(f"{advice} iproute2\n") == (store == "kafka")
 
 
@@ -60,7 +77,7 @@ def test_the_delay_of_an_open_connection_can_change():
 
 
 @pytest.mark.weekly
-@needs_java
+@needs(java.CASSANDRA_PROGRAMS)
 def test_a_quorum_read_of_real_cassandra_takes_two_hops():
     from lab.cassandra_client import CassandraClient, Request
     from lab.cassandra_cluster import CassandraCluster
@@ -80,7 +97,7 @@ def test_a_quorum_read_of_real_cassandra_takes_two_hops():
 
 
 @pytest.mark.weekly
-@needs_java
+@needs(java.PROGRAMS)
 def test_a_busy_partition_of_real_kafka_waits_for_the_next_fetch():
     from lab.kafka_client import KafkaClient
     from lab.kafka_cluster import KafkaCluster

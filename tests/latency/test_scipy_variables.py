@@ -6,7 +6,6 @@ import pickle
 
 import numpy as np
 import pytest
-import scipy
 from own_algorithms import raised_by
 from scipy import stats
 
@@ -14,8 +13,6 @@ from scalemodel.errors import InputError, InputTypeError
 from scalemodel.latency import Constant, Latency
 from scalemodel.latency.data import latency_of
 from scalemodel.plan import Plan
-
-needs_own_laws = pytest.mark.skipif(scipy.__version__.startswith("1.15."), reason="SciPy 1.16 added this interface")
 
 SHARES = np.array([0.1, 0.5, 0.99, 0.999999])
 LOMAX = {
@@ -35,7 +32,6 @@ def lomax(*names):
     return own_law(**{name: LOMAX[name] for name in ("pdf", *names)})
 
 
-@needs_own_laws
 @pytest.mark.parametrize("names", [(), ("cdf",), ("ccdf",), ("icdf",), ("cdf", "ccdf")], ids=str)
 def test_a_law_has_its_quantiles_and_mean_whichever_formulas_it_gives(names):
     """A table of 1 - cdf, whose last digits are noise, would need thousands of segments."""
@@ -45,7 +41,6 @@ def test_a_law_has_its_quantiles_and_mean_whichever_formulas_it_gives(names):
     assert len(latency.edges) < 100
 
 
-@needs_own_laws
 def test_a_scaled_law_with_only_ccdf_is_right_or_refused():
     """SciPy 1.17 raises a TypeError near 0."""
     try:
@@ -67,7 +62,7 @@ def test_a_copy_of_the_latency_of_a_normal_keeps_its_mean():
     [
         (lambda: stats.exp(stats.Normal(mu=-6, sigma=1)), math.exp(-6 + 2.326348)),
         (lambda: 0.002 * stats.make_distribution(stats.expon)(), 0.002 * math.log(100)),
-        pytest.param(lambda: 0.01 * lomax("cdf"), 0.01 * (100**0.25 - 1), marks=needs_own_laws),
+        (lambda: 0.01 * lomax("cdf"), 0.01 * (100**0.25 - 1)),
     ],
     ids=["exp", "make_distribution", "own law"],
 )
@@ -97,12 +92,10 @@ def test_a_mixture_and_a_truncated_variable():
         (lambda: stats.Normal(mu=5, sigma=2), "can be negative"),
         (lambda: stats.Normal(mu=5, sigma=-1), "invalid SciPy parameters"),
         (lambda: stats.Uniform(a=[1, 2], b=3), "invalid SciPy parameters"),
-        pytest.param(lambda: stats.Binomial(n=3, p=0.5), "discrete", marks=needs_own_laws),
-        pytest.param(lambda: own_law((0, 1), pdf=lambda self, x, c: c + 0 * x), "integrate to 1", marks=needs_own_laws),
-        pytest.param(lambda: own_law(pdf=lambda self, x, c: x * np.nan), "median is nan", marks=needs_own_laws),
-        pytest.param(
-            lambda: own_law((0, 2), pdf=lambda self, x, c: np.where(x < 1, 0.9, 0.1)), "a jump", marks=needs_own_laws
-        ),
+        (lambda: stats.Binomial(n=3, p=0.5), "discrete"),
+        (lambda: own_law((0, 1), pdf=lambda self, x, c: c + 0 * x), "integrate to 1"),
+        (lambda: own_law(pdf=lambda self, x, c: x * np.nan), "median is nan"),
+        (lambda: own_law((0, 2), pdf=lambda self, x, c: np.where(x < 1, 0.9, 0.1)), "a jump"),
     ],
     ids=range(7),
 )
@@ -111,7 +104,6 @@ def test_what_is_no_latency_is_refused(make_variable, message):
         latency_of(make_variable(), "x")
 
 
-@needs_own_laws
 def test_an_exception_of_a_law_keeps_its_traceback():
     def cdf(self, x, c):
         raise TypeError("mine")

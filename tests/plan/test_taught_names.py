@@ -3,7 +3,6 @@
 import re
 import subprocess
 import sys
-from importlib import import_module
 
 import jedi
 import pytest
@@ -72,8 +71,7 @@ def taught_expressions():
     classes = {"plan": Plan, "system": SystemPlan, "plan.evaluate()": Evaluation, "plan.compare()": Comparison}
     classes["system.evaluate()"] = SystemEvaluation
     for method in (question.method for question in QUESTIONS.values()):
-        module = import_module(f"scalemodel.plan.questions.{method}")
-        classes[f"plan.{method}()"] = getattr(module, getattr(Plan, method).__annotations__["return"])
+        classes[f"plan.{method}()"] = getattr(Plan, method).__annotations__["return"]
     for method in ("tail_latency", "headroom", "recovery", "failures"):
         classes[f"system.{method}()"] = getattr(SystemPlan, method).__annotations__["return"]
     return [f"{owner}.{name}" for owner, cls in classes.items() for name in sorted(public_names(cls))]

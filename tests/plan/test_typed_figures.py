@@ -69,7 +69,7 @@ def test_every_number_of_an_answer_is_an_attribute_of_the_declared_type(method):
     path = NOTEBOOKS / f"{PLAN_BY_QUESTION.get(method, 'profiles')}.toml"
     answer = getattr(shared_plan(path), method)()
     assert_short(answer, evaluation_of(path))
-    assert type(answer).__name__ == getattr(Plan, method).__annotations__["return"]
+    assert type(answer) is getattr(Plan, method).__annotations__["return"]
     assert_figures_are_attributes(answer, OWN_MEANING.get(method, ()))
     if method != "forecast":
         assert answer._numbers.keys() - {"change"} <= set(dir(answer))

@@ -2,6 +2,7 @@
 
 import doctest
 import inspect
+import pkgutil
 import re
 import subprocess
 import sys
@@ -105,9 +106,29 @@ def test_public_classes_print_without_a_memory_address(name):
             assert public.__repr__ is not object.__repr__, public
 
 
-def test_annotations_of_dataclasses_import_nothing():
-    """Python 3.15 resolves an annotation such as "pd.DataFrame" when it builds a dataclass."""
-    from scalemodel._base.lazy import pd
+def test_the_checks_of_arguments_import_nothing():
+    """They read annotations such as ``ax: Axes | None``, and still convert the numbers beside those."""
+    code = """import sys, scalemodel as sm
+for subject in (sm.availability, sm.cache, sm.consensus, sm.latency, sm.placement, sm.quorum, sm.replication):
+    [getattr(subject, name) for name in subject.__all__]
+assert len(sm.placement.Topology.grid(zones=3.0)) > 0
+print(*sys.modules)"""
+    loaded = subprocess.check_output([sys.executable, "-c", code], text=True).split()
+    assert not {"matplotlib", "pandas", "pyarrow"}.intersection(loaded)
 
-    assert eval("getattr(pd, 'DataFrame', None)", {"__name__": "dataclasses", "pd": pd}) is None
-    assert pd.DataFrame.__name__ == "DataFrame"
+
+def test_a_subject_lists_and_checks_the_names_of_a_file_that_was_imported_before_it():
+    code = """import scalemodel.latency.outage_budget, scalemodel.consensus as subject
+print("overrun_probability" in subject.__all__, hasattr(subject.overrun_probability, "__wrapped__"))"""
+    assert subprocess.check_output([sys.executable, "-c", code], text=True).split() == ["True", "True"]
+
+
+@pytest.mark.slow
+def test_each_lazy_import_and_each_public_signature_resolves():
+    """A wrong lazy import fails only on its first use, which can be a rare path."""
+    for module_info in pkgutil.walk_packages(sm.__path__, "scalemodel."):
+        if not module_info.name.endswith("__main__"):
+            module = import_module(module_info.name)
+            for member in [getattr(module, name) for name in list(vars(module))]:
+                if inspect.isfunction(member) and member.__module__ == module.__name__:
+                    inspect.signature(member)

@@ -31,8 +31,7 @@ def arguments_of(function):
 
 
 def returned_words(function):
-    annotation = function.__annotations__.get("return")
-    text = annotation if isinstance(annotation, str) else inspect.formatannotation(annotation)
+    text = inspect.formatannotation(function.__annotations__.get("return"))
     return set(re.findall(r"\w+", text)) - {"None"}
 
 

@@ -44,7 +44,7 @@ def test_the_citation_and_the_changelog_have_the_version():
     project = PYPROJECT["project"]
     citation = yaml.safe_load((ROOT / "CITATION.cff").read_text(encoding="utf-8"))
     assert (citation["version"], citation["license"]) == (project["version"], project["license"])
-    listed = re.findall(r"^## (.+)$", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), re.MULTILINE)
+    listed = re.findall(r"^## (?!Unreleased)(.+)$", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), re.MULTILINE)
     assert listed[0] == project["version"]
     releases = (ROOT / "docs" / "compatibility.md").read_text(encoding="utf-8")
     assert listed == re.findall(r"^\| (\d+\.\d+\.\d+) \|", releases, re.MULTILINE)
@@ -55,19 +55,13 @@ def test_conda_names_the_extras_that_the_tests_import():
     assert {"notebooks", *extras.split(",")} == set(PYPROJECT["project"]["optional-dependencies"])
 
 
-def test_the_lowest_seaborn_draws_the_lines_of_a_hue():
-    """Before 0.13.2, it draws none with pandas 3.1, and nbval compares no pictures."""
-    ours = next(Requirement(line) for line in PYPROJECT["project"]["dependencies"] if line.startswith("seaborn"))
-    assert "0.13.1" not in ours.specifier
-
-
-def test_the_lowest_jinja2_is_one_that_pandas_accepts():
-    """pandas needs jinja2 to style a table, and checks its version only then."""
-    ours = next(Requirement(line) for line in PYPROJECT["project"]["dependencies"] if line.startswith("jinja2"))
-    (lower_bound,) = ours.specifier
-    of_pandas = [Requirement(line) for line in metadata.requires("pandas") if line.lower().startswith("jinja2")]
-    assert of_pandas
-    assert all(lower_bound.version in requirement.specifier for requirement in of_pandas)
+def test_each_file_asks_for_the_same_python():
+    python = (ROOT / ".python-version").read_text(encoding="utf-8").strip()
+    assert PYPROJECT["project"]["requires-python"] == f">={python}"
+    assert PYPROJECT["tool"]["mypy"]["python_version"] == python
+    assert PYPROJECT["tool"]["ruff"]["target-version"] == "py" + python.replace(".", "")
+    for path in [*(ROOT / ".github" / "workflows").iterdir(), ROOT / "data" / "check_plans.yml"]:
+        assert set(re.findall(r'python-version: "(.*)"', path.read_text(encoding="utf-8"))) == {python}, path
 
 
 def test_the_lock_pins_hashes_and_names_no_index():
@@ -113,15 +107,29 @@ def test_dev_refuses_an_unknown_job_before_it_installs(job, tmp_path):
     assert f"no job '{job}'" in result.stderr
 
 
+def calls_of_uv(folder):
+    """Run a copy of `dev` with a uv that prints its arguments, and stops at the first installation."""
+    for name in ("dev", ".python-version", "pyproject.toml", "requirements.lock"):
+        shutil.copy(ROOT / name, folder)
+    (folder / "uv").write_text('#!/bin/sh\necho "$@"\n[ "$2" != pip ]\n', encoding="utf-8")
+    (folder / "uv").chmod(0o755)
+    environment = {"PATH": f"{folder}{os.pathsep}{os.environ['PATH']}"}
+    return subprocess.run([folder / "dev", "test"], capture_output=True, text=True, env=environment).stdout
+
+
 def test_dev_installs_only_into_its_own_environment(tmp_path):
     """Otherwise, `--exact` would remove the user's packages from an active environment, or that of UV_PYTHON."""
-    for name in ("dev", "pyproject.toml", "requirements.lock"):
-        shutil.copy(ROOT / name, tmp_path)
-    (tmp_path / "uv").write_text('#!/bin/sh\necho "$@"\n[ "$2" != pip ]\n', encoding="utf-8")
-    (tmp_path / "uv").chmod(0o755)
-    environment = {"PATH": f"{tmp_path}{os.pathsep}{os.environ['PATH']}"}
-    result = subprocess.run([tmp_path / "dev", "test"], capture_output=True, text=True, env=environment)
-    assert "pip install --python .venv " in result.stdout
+    assert "pip install --python .venv " in calls_of_uv(tmp_path)
+
+
+@pytest.mark.parametrize(("python", "is_replaced"), [("3.11", True), ("3.15", False)])
+def test_dev_replaces_only_an_environment_of_another_python(python, is_replaced, tmp_path):
+    (tmp_path / ".venv" / "lib" / f"python{python}").mkdir(parents=True)
+    (tmp_path / ".venv" / "pyvenv.cfg").touch()
+    (tmp_path / ".venv" / "bin").mkdir()
+    (tmp_path / ".venv" / "bin" / "python").touch(0o755)
+    creations = [call for call in calls_of_uv(tmp_path).splitlines() if call.startswith("-q venv")]
+    assert creations == ["-q venv --clear --python 3.15 .venv"] * is_replaced
 
 
 def declared(*packages):

@@ -7,6 +7,7 @@ import json
 import subprocess
 import sys
 import tempfile
+from importlib.util import find_spec
 from pathlib import Path
 
 import numpy as np
@@ -31,7 +32,8 @@ def write_oracle_general(path, ids, sizes=None):
 
 def misses(ids, caches, sizes=None):
     """Return ``[(misses, missed bytes), ...]`` of caches given as ``(class name, size, options)``."""
-    pytest.importorskip("libcachesim")  # there for Linux on x86-64 only
+    if find_spec("libcachesim") is None:
+        pytest.skip("needs libCacheSim: run ./dev install libcachesim")
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "trace.oracleGeneral.bin"
         write_oracle_general(path, np.asarray(ids), sizes)

@@ -8,7 +8,6 @@ from types import MappingProxyType, ModuleType
 
 import numpy as np
 import pytest
-import scipy
 from own_algorithms import MyLru, linear, modulo
 from scipy import stats
 
@@ -377,7 +376,6 @@ def test_a_random_variable_resumes_although_it_has_cached_results(stored):
         stored(median, stats.Normal(mu=6, sigma=0.5))
 
 
-@pytest.mark.skipif(scipy.__version__.startswith("1.15."), reason="SciPy 1.16 added this interface")
 def test_a_law_with_another_attribute_is_computed_again(stored):
     class Decay:
         __make_distribution_version__ = "1.16.0"
@@ -397,7 +395,6 @@ def test_a_law_with_another_attribute_is_computed_again(stored):
     assert outcomes == [(1, True), (1, False), (2, True)]
 
 
-@pytest.mark.skipif(scipy.__version__.startswith("1.15."), reason="SciPy 1.16 added this interface")
 def test_an_edited_law_is_computed_again(run_cell, stored):
     source = """
 class Power:
@@ -411,3 +408,10 @@ class Power:
     laws = (stats.make_distribution(run_cell(text).Power()) for text in (source, source, edited))
     outcomes = [stored(median, 2 * law(c=1)) for law in laws]
     assert outcomes == [(1, True), (1, False), (round(np.sqrt(2), 6), True)]
+
+
+def test_a_function_can_have_annotations_that_only_a_type_checker_resolves():
+    def double(number: OnlyForTypeCheckers, seed: int) -> OnlyForTypeCheckers:  # noqa: F821
+        return {"doubled": 2 * number}
+
+    assert sweep(double, {"number": [1, 2]}, progress=False)["doubled"].tolist() == [2, 4]

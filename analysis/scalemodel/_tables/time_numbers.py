@@ -63,7 +63,7 @@ def are_serial_dates(first_numbers: Floats, read_all: Callable[[], Iterable[Floa
 
 def _are_in_range(numbers: Floats) -> bool:
     known_numbers = numbers[np.isfinite(numbers)]
-    return bool(len(known_numbers)) and SERIAL_DATES[0] <= known_numbers.min() <= known_numbers.max() < SERIAL_DATES[1]
+    return bool(len(known_numbers) and SERIAL_DATES[0] <= known_numbers.min() <= known_numbers.max() < SERIAL_DATES[1])
 
 
 def _are_whole(numbers: Floats, tolerance: float) -> bool:

@@ -209,7 +209,7 @@ def curves_of_files(
         _check.warn(f"the whole trace is loaded into memory, because {files.paths[0]} is no file: save it to one first")
     else:
         ordering_roles = ("time",) if len(files.paths) > 1 else ()  # which even `keys_only` needs
-        options = {"with_roles": ordering_roles} | dict(read_options)
+        options: dict[str, Any] = {"with_roles": ordering_roles} | dict(read_options)
         format = options.pop("format", "auto")
         gather = partial(_gathered_samples, design, settings, bool(options.get("keys_only")))
         try:

@@ -61,7 +61,7 @@ def warn_of_large_objects(
     warn(
         f"the miss ratios of caches up to {format_bytes(largest_size)} can be far off, because objects with up to "
         f"{format_share(shares.max())} of the bytes fit such a cache, but not the smaller cache of a sample: "
-        + rate_advice(rate, lambda other: lost_shares(other).max() <= MAX_LOST_BYTES)
+        + rate_advice(rate, lambda other: float(lost_shares(other).max()) <= MAX_LOST_BYTES)
     )
 
 

@@ -171,9 +171,9 @@ def _hits(
         distance_counts = stack.object_distances(sample.ids, sample.objects)
         return np.cumsum(distance_counts[1:])[np.minimum(sizes, sample.objects) - 1]
     min_size = smallest_size(sample, policy, by, options)
+    replay_options: dict[str, Any] = options | {"warmup": 0}
     replays = (
-        simulate(sample, policy, max(size, min_size), by, seed=seed, **options | {"warmup": 0})
-        for size in sizes.tolist()
+        simulate(sample, policy, max(size, min_size), by, seed=seed, **replay_options) for size in sizes.tolist()
     )
     return np.array([np.count_nonzero(replay.hit[warmup:]) for replay in replays])
 

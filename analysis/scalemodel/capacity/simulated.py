@@ -53,7 +53,7 @@ class Tally(NamedTuple):
 
     def of(self, groups: slice) -> Tally:
         """Add up some groups, which leaves time as the only axis before the counts."""
-        return Tally(*(part[:, groups].sum(axis=1) for part in self))
+        return Tally._make(part[:, groups].sum(axis=1) for part in self)
 
 
 def warm_up(tally: Tally) -> int:
@@ -129,7 +129,7 @@ class Simulated(Shown):
         return self._lost_share(1)
 
     def _lost_share(self, kind: int) -> float:
-        return float(self.batches.lost[:, kind].sum() / max(1, self.answered + self.batches.lost.sum()))
+        return float(self.batches.lost[:, kind].sum() / max(1, self.answered + int(self.batches.lost.sum())))
 
     def mean(self) -> Interval:
         """Return the mean response time in seconds, between the bounds of its 95% interval."""
@@ -247,7 +247,7 @@ def _counts_up_to(counts: Ints, time: float) -> Floats:
     return counts[:, :bin_index].sum(axis=1) + bin_fraction * counts[:, bin_index]
 
 
-def _ratio_with_error(numerators: Floats, denominators: Ints) -> tuple[float, float]:
+def _ratio_with_error(numerators: Floats | Ints, denominators: Ints) -> tuple[float, float]:
     """Return the ratio of two sums over batches, and half the width of its interval; infinite for one batch."""
     n = len(numerators)
     total = max(1, int(denominators.sum()))

@@ -398,8 +398,8 @@ def node_loads(keys: KeyLoads, layout: Layout, quorum: Quorum, lost: Lost | None
     loads += other_reads * placed_operations.other_reads + other_writes * placed_operations.other_writes
     reads_per_copy = _replica_operations(np.ones(layout.copies, bool), layout, quorum)[0]
     squared_loads = other_counts @ (reads[:, None] * reads_per_copy + writes[:, None]) ** 2  # of each copy's load
-    squared_loads = np.tile(squared_loads, layout.nodes // layout.copies) if layout.grouped else squared_loads.mean()
-    loads += np.sqrt(squared_loads) * placed_operations.deviation
+    node_squares = np.tile(squared_loads, layout.nodes // layout.copies) if layout.grouped else squared_loads.mean()
+    loads += np.sqrt(node_squares) * placed_operations.deviation
     read_side = Operations(
         hot=hot_reads, others=other_reads, at_holders=read_operations, at_nodes=placed_operations.other_reads
     )
@@ -427,4 +427,4 @@ def _replica_operations(is_up: Bools, layout: Layout, quorum: Quorum) -> tuple[F
         read_operations = np.where(is_primary, 1.0, is_up * secondary_share)
     else:
         read_operations = is_up * np.minimum(quorum.asked, survivors) / np.maximum(survivors, 1)
-    return read_operations * (survivors >= quorum.reads), is_up * (survivors >= quorum.writes) * 1.0
+    return read_operations * (survivors >= quorum.reads), (is_up * (survivors >= quorum.writes)).astype(np.float64)

@@ -116,8 +116,8 @@ class _PairedTable:
         columns = np.array(np.triu_indices(members.shape[1], 1))
         firsts, seconds = members[:, columns[0]], members[:, columns[1]]
         sizes = np.bincount(zone)
-        shared = np.bincount((zone[firsts] * len(sizes) + zone[seconds]).ravel(), minlength=len(sizes) ** 2)
-        shared = shared.reshape(len(sizes), -1)
+        zone_pairs = (zone[firsts] * len(sizes) + zone[seconds]).ravel()
+        shared = np.bincount(zone_pairs, minlength=len(sizes) ** 2).reshape(len(sizes), -1)
         means = (shared + shared.T) / np.maximum(np.outer(sizes, sizes) - np.diag(sizes), 1)
         limits = np.ceil(means + allowed_excess - 1e-9).astype(np.int64)
         codes = np.minimum(firsts, seconds) * len(zone) + np.maximum(firsts, seconds)

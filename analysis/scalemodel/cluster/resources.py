@@ -8,7 +8,7 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import product
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -130,7 +130,7 @@ def _extra_failures(tables: TableProfiles, demand: ResourceDemand) -> Iterator[E
         cluster = table.cluster
         amounts = {task: share * amount for task, amount in used_tasks.items() if (task in COLD_TASKS) == is_cold}
         if amounts:
-            added = {
+            added: dict[str, Any] = {
                 name: sum(amount * _task_handover(cluster, task)[name] for task, amount in amounts.items())
                 for name in ("reads", "writes", "hot_reads")
             }

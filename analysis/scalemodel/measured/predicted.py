@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 from textwrap import fill
+from typing import Any
 
 import numpy as np
 lazy import pandas as pd
@@ -112,7 +113,7 @@ def read_predicted(paths: str | Path | Sequence[str | Path]) -> Predicted:
     >>> read_predicted("data/measured").table.columns[0]
     'experiment'
     """
-    path_list = paths if isinstance(paths, list | tuple) else [paths]
+    path_list: Sequence[Any] = paths if isinstance(paths, list | tuple) else [paths]
     if invalid_paths := [path for path in path_list if not isinstance(path, str | Path)]:
         raise InputTypeError(f"a path must name a file or a folder (got {quoted(invalid_paths[0])})")
     files = [

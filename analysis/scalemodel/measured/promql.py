@@ -81,7 +81,7 @@ def never_falling(counts: Floats) -> Floats:
     def higher(level: float, count: float) -> float:
         return level if math.isclose(level, count, rel_tol=COUNT_TOLERANCE) else max(count, level)
 
-    return np.fromiter(accumulate(counts.tolist(), higher), float)
+    return np.array([*accumulate(counts.tolist(), higher)], np.float64)
 
 
 def native_quantile(q: float, lower: ArrayLike, upper: ArrayLike, counts: ArrayLike, compat: Compat = "3") -> float:

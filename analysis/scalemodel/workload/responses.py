@@ -13,7 +13,6 @@ from numpy.typing import NDArray
 lazy import pyarrow as pa
 lazy import pyarrow.compute as pc
 
-from .._base.arrays import Ints
 from .._tables.layout import is_empty
 from ..errors import InputError
 from .origin import Origin, shown
@@ -60,7 +59,7 @@ def response_kinds(methods: Any, statuses: Any) -> Kinds:
     return kinds.astype(np.uint8)
 
 
-def _by_label(column: Any, number_of: Callable[[str], int]) -> Ints:
+def _by_label(column: Any, number_of: Callable[[str], int]) -> NDArray[np.int16]:
     """Apply a function to each distinct value of a column. A missing value is an empty text."""
     encoded = column.dictionary_encode()
     labels = [*pc.cast(encoded.dictionary, pa.string()).to_pylist(), ""]

@@ -224,19 +224,10 @@ def _results_page(guide: str, name_by_id: dict[int, str]) -> str:
     methods |= {f"plan.{name}() of a system": getattr(SystemPlan, name) for name in system_names}
     blocks = [_opening("Results of a plan", guide, ["plan"])]
     for call, method in methods.items():
-        result = _result_class(method)
+        result = method.__annotations__["return"]
         blocks.append(f"{call}\n{'-' * len(call)}\n\n.. currentmodule:: {result.__module__}\n")
         blocks.append(_class_directive(result.__name__, result, name_by_id))
     return "\n".join(blocks)
-
-
-def _result_class(method: Any) -> Any:
-    """Return the class that a method returns. `Plan` names it as text, because it imports a module on first use."""
-    result = method.__annotations__["return"]
-    if not isinstance(result, str):
-        return result
-    module = "search.comparison.comparison" if method.__name__ == "compare" else f"questions.{method.__name__}"
-    return getattr(import_module(f"scalemodel.plan.{module}"), result)
 
 
 def _constant_text(value: Any) -> str:

@@ -53,7 +53,8 @@ class AnchorHash(BoundedBuckets):
     @cached_property
     def _tables(self) -> tuple[NDArray[np.uint32], NDArray[np.uint32], Positions]:
         removed = np.array(self.removed, np.int64)
-        return *kernels.tables(self.capacity, self.used, removed), self._nodes_of_buckets(self.capacity)
+        sizes, successors = kernels.tables(self.capacity, self.used, removed)
+        return sizes, successors, self._nodes_of_buckets(self.capacity)
 
     def _lookup(self, hashes: Words) -> Positions:
         return kernels.lookup(hashes, *self._tables)

@@ -396,7 +396,7 @@ class SystemEvaluation(Verdict[SystemModel]):
 
     def _details(self) -> str:
         """Return the figures of every request and component in each situation, as text."""
-        tables = ([list(frame), *frame.to_numpy().tolist()] for frame in self._all_figures)
+        tables = ([list(frame.columns), *frame.to_numpy().tolist()] for frame in self._all_figures)
         texts = [text_of([[TableEntry(text) for text in row] for row in table], label_columns=2) for table in tables]
         figures = "\n\n".join(filter(None, [*texts, str(self.resources), self._cost_table]))
         return "\n".join([figures, *origin_lines(self._links)])

@@ -231,7 +231,7 @@ class Levels:
         launches = [
             self.shifts.get(next_month.get(month_of(date), 0), 0.0) * (date.day > 30 - EDGE_DAYS) for date in dates
         ]
-        return np.max([drops, launches], axis=0, initial=0)
+        return np.array([drops, launches]).max(axis=0, initial=0)
 
     def highest_days(self, without: Spike | None) -> Ints:
         """Return the index of each month's highest day, apart from the day of a spike."""

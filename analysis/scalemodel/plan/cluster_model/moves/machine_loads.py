@@ -139,7 +139,7 @@ class MachineLoads:
         disk_reads : bool
             Whether misses of the page cache count. Without them, the result falls at most in proportion to the nodes.
         """
-        return np.max(list(self.by_resource(state, confidence, disk_reads=disk_reads).values()), axis=0)
+        return np.array([*self.by_resource(state, confidence, disk_reads=disk_reads).values()]).max(axis=0)
 
     def by_resource(self, state: State, confidence: float = 0.5, *, disk_reads: bool = True) -> dict[str, Floats]:
         """Return `utilisation` for each resource, CPU first. Far below the bottleneck, it is that of the mean node.

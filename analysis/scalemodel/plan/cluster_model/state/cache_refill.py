@@ -49,7 +49,8 @@ def _along_curve(warm_up: WarmUp, load: CacheLoad, observed: ObservedHits) -> Wa
     miss_rates = warm_up.rate * (1 - (hit_ratios[:-1] + hit_ratios[1:]) / 2)
     objects = sizes * load.popularity.n
     times = np.append(0.0, np.cumsum(np.diff(objects) / np.maximum(miss_rates, 1e-12)))
-    return _ObservedWarmUp(**vars(warm_up) | {"size": float(objects[-1])}, _times=times, _hit_ratios=hit_ratios)
+    fields: dict[str, Any] = vars(warm_up) | {"size": float(objects[-1])}
+    return _ObservedWarmUp(**fields, _times=times, _hit_ratios=hit_ratios)
 
 
 def fetch_time(warm: State) -> float:

@@ -113,7 +113,7 @@ class SampleCheck:
     def has_recurring_excess(self) -> bool:
         """Whether there is an excess that a rise in the last two days does not explain."""
         days_ago = self.week.days_of(self.excess)
-        return len(days_ago) > 0 and (not self.rise or days_ago.max() > 1)
+        return len(days_ago) > 0 and (not self.rise or bool(days_ago.max() > 1))
 
     @property
     def level_under_load(self) -> float | None:

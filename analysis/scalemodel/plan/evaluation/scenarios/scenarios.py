@@ -434,7 +434,7 @@ def _names_in(mappings: Iterable[Mapping[str, Any]]) -> list[str]:
 
 
 def _highest(uses: Mapping[str, Floats]) -> Floats:
-    return np.max(list(uses.values()), axis=0)
+    return np.array([*uses.values()]).max(axis=0)
 
 
 def _model_of(plan: ClusterDescription) -> Model:

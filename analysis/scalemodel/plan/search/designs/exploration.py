@@ -49,7 +49,7 @@ def describe(
 
 def _row(design: Design, workload: Workload, targets: Targets) -> dict[str, Any]:
     """Return the row of a design that meets all targets except, possibly, the cost."""
-    row = (
+    row: dict[str, Any] = (
         node_columns(design)
         | figures(design, workload, targets)
         | {"survives": tolerated_failure(design, workload, targets)}
