@@ -60,7 +60,7 @@ def moves_of(path: Path) -> Iterator[Move]:
     names: dict[str, Any] = {}
     with (
         patch.object(charts, "sliders", sliders),
-        patch.object(plan_sliders, "interactive", interactive),
+        patch("scalemodel.plan.base_plan.interactive", interactive),
         chdir(path.parent),
     ):
         for cell in json.loads(path.read_text("utf-8"))["cells"]:

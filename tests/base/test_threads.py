@@ -88,7 +88,7 @@ def test_ctrl_c_stops_the_kernels_of_all_threads(monkeypatch):
         if any(positions()):
             raise KeyboardInterrupt
 
-    monkeypatch.setattr(concurrent.futures, "wait", interrupt_when_running)
+    monkeypatch.setattr("scalemodel._base.threads.wait", interrupt_when_running)
     earlier_threads = set(threading.enumerate())
     with pytest.raises(KeyboardInterrupt):
         in_threads(lambda batch: finished.append(len(placement.lookup(batch, hashed=True))), [keys[:1], *[keys] * 9])

@@ -14,14 +14,14 @@ from plans_with_files import write_plans
 from scalemodel import read_plan
 from scalemodel.cli import main
 from scalemodel.errors import InputError
-from scalemodel.plan.report import notebooks, page
+from scalemodel.plan.report import notebooks
 from scalemodel.sweep import sweep
 
 
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(write_plans(tmp_path))
-    monkeypatch.setattr(page, "page", lambda plan, ask: "<p>a long page</p>" * 100)
+    monkeypatch.setattr("scalemodel.plan.base_plan.page", lambda plan, ask: "<p>a long page</p>" * 100)
     return tmp_path
 
 
@@ -45,8 +45,8 @@ def test_init_leaves_no_half_plan():
 
 def test_init_from_prometheus_leaves_none_of_its_files(monkeypatch):
     plan = SimpleNamespace(files={Path("new.toml"): "short", Path("new.csv"): "long" * 100}, findings=())
-    monkeypatch.setattr("scalemodel.plan.monitoring.survey_plan.plan_from_prometheus", lambda *_: plan)
-    monkeypatch.setattr("scalemodel.measured.prometheus_server.PrometheusServer", lambda *_: None)
+    monkeypatch.setattr("scalemodel.cli.first_plan.plan_from_prometheus", lambda *_: plan)
+    monkeypatch.setattr("scalemodel.cli.first_plan.PrometheusServer", lambda *_: None)
     assert_nothing_is_lost("new.csv", "init", "new.toml", "--system", "redis", "--prometheus", "unused")
 
 
@@ -114,7 +114,7 @@ def test_a_stored_sweep_resumes_after_a_failed_write(room):
 
 @pytest.mark.parametrize("arguments", [("report", "-o", "absent/r.html"), ("forecast", "--plot", "absent/f.png")])
 def test_a_missing_folder_is_refused_before_the_work(monkeypatch, arguments):
-    monkeypatch.setattr(page, "page", lambda plan, ask: pytest.fail("the page was made"))
+    monkeypatch.setattr("scalemodel.plan.base_plan.page", lambda plan, ask: pytest.fail("the page was made"))
     before = contents(Path())
     result = run(*arguments, "store.toml")
     assert (result.exit_code, result.stdout) == (2, "")
@@ -123,7 +123,7 @@ def test_a_missing_folder_is_refused_before_the_work(monkeypatch, arguments):
 
 
 def test_a_read_only_report_is_refused_before_the_work(monkeypatch):
-    monkeypatch.setattr(page, "page", lambda plan, ask: pytest.fail("the page was made"))
+    monkeypatch.setattr("scalemodel.plan.base_plan.page", lambda plan, ask: pytest.fail("the page was made"))
     monkeypatch.setattr("os.access", lambda path, mode: Path(path).name != "r.html" or mode != os.W_OK)  # also for root
     Path("r.html").write_text("old", encoding="utf-8")
     result = run("report", "-o", "r.html", "store.toml")

@@ -41,13 +41,8 @@ def test_a_law_has_its_quantiles_and_mean_whichever_formulas_it_gives(names):
     assert len(latency.edges) < 100
 
 
-def test_a_scaled_law_with_only_ccdf_is_right_or_refused():
-    """SciPy 1.17 raises a TypeError near 0."""
-    try:
-        outcome = latency_of(0.01 * lomax("ccdf"), "x").mean()
-    except InputError as error:
-        outcome = str(error)
-    assert outcome == pytest.approx(0.01 / 3) or "define cdf beside ccdf" in outcome
+def test_a_scaled_law_needs_only_ccdf():
+    assert latency_of(0.01 * lomax("ccdf"), "x").mean() == pytest.approx(0.01 / 3)
 
 
 def test_a_copy_of_the_latency_of_a_normal_keeps_its_mean():

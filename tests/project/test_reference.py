@@ -16,6 +16,7 @@ from paths import ROOT
 from reference_entries import described_names, entries_of, function_of, members_of, public_names, sections_of
 
 from scalemodel._sweeps.pickled import OfOneRelease
+from scalemodel.placement import Movement
 
 COMPLETE = ("placement", "latency", "replication", "quorum", "cache", "availability", "plan")
 
@@ -88,7 +89,7 @@ def test_every_argument_and_result_has_an_entry(subject):
 
 
 def test_each_kind_of_gap_is_found():
-    def moves(before, after, *, spread=None) -> tuple[Movement, pd.DataFrame]:  # noqa: F821
+    def moves(before, after, *, spread=None) -> tuple[Movement, pd.DataFrame]:
         """Return what moves.
 
         Parameters

@@ -240,7 +240,9 @@ def test_a_short_trace_is_not_advised_to_grow_past_the_limit(path, monkeypatch):
 @pytest.mark.slow
 def test_searches_and_questions_read_the_trace_once(path, tmp_path, monkeypatch):
     reads, read_blocks = [], streaming.read_blocks
-    monkeypatch.setattr(streaming, "read_blocks", lambda *args, **named: reads.append(1) or read_blocks(*args, **named))
+    monkeypatch.setattr(
+        "scalemodel.workload.traced.read_blocks", lambda *args, **named: reads.append(1) or read_blocks(*args, **named)
+    )
     (tmp_path / "requests.txt").write_bytes(path.read_bytes())
     plan = tmp_path / "plan.toml"
     plan.write_text(

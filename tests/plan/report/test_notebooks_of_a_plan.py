@@ -40,7 +40,7 @@ def test_copied_notebooks_name_the_plan_and_have_no_outputs(tmp_path):
 
 @pytest.mark.parametrize("user_id", [0, 1000])
 def test_a_refusal_of_jupyterlab_says_that_the_notebooks_exist_and_how_to_open_them(tmp_path, monkeypatch, user_id):
-    monkeypatch.setattr(notebooks, "open_lab", lambda first, plan: 1)
+    monkeypatch.setattr("scalemodel.cli.pages.open_lab", lambda first, plan: 1)
     monkeypatch.setattr(notebooks.os, "geteuid", lambda: user_id, raising=False)
     plan = tmp_path / ORDERS.name
     plan.write_bytes(ORDERS.read_bytes())
@@ -53,7 +53,7 @@ def test_a_refusal_of_jupyterlab_says_that_the_notebooks_exist_and_how_to_open_t
 
 def test_the_notebooks_that_apply_are_listed_and_opened_first(tmp_path, monkeypatch):
     opened = []
-    monkeypatch.setattr(notebooks, "open_lab", lambda first, plan: opened.append(first.name) or 0)
+    monkeypatch.setattr("scalemodel.cli.pages.open_lab", lambda first, plan: opened.append(first.name) or 0)
     plan = tmp_path / "postgresql.toml"
     plan.write_bytes((TEST_PLANS / "notebooks" / plan.name).read_bytes())
     run = CliRunner().invoke(main, ["notebook", str(plan), "1", "3", "10", "11"])
@@ -123,7 +123,7 @@ def test_a_misspelt_notebook_is_refused_before_anything_is_written(tmp_path):
 
 def test_refresh_runs_the_notebooks_of_the_plan_that_exist(tmp_path, monkeypatch):
     runs = []
-    monkeypatch.setattr(notebooks, "refresh", lambda paths: runs.append([path.name for path in paths]) or 0)
+    monkeypatch.setattr("scalemodel.cli.pages.refresh", lambda paths: runs.append([path.name for path in paths]) or 0)
     copied(tmp_path, "4", "17")
     folder = tmp_path / "asked"
     (folder / "17_when_do_we_run_out.ipynb").rename(folder / "budget.ipynb")

@@ -7,8 +7,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-lazy import yaml
-
 from ..._io.encoding import decoder
 from ...errors import InputError
 
@@ -100,6 +98,10 @@ def _parse_json(text: str) -> Any:
 
 
 def _parse_yaml(text: str) -> list[Any]:
+    try:
+        import yaml
+    except ImportError:
+        raise InputError("needs PyYAML to be read: run `pip install pyyaml`") from None
     try:
         return _build_documents(yaml.parse(text, Loader=getattr(yaml, "CBaseLoader", yaml.BaseLoader)))
     except (yaml.YAMLError, KeyError, TypeError) as error:  # also an undefined alias, or a mapping as a key
