@@ -123,7 +123,7 @@ def test_a_misspelt_notebook_is_refused_before_anything_is_written(tmp_path):
 
 def test_refresh_runs_the_notebooks_of_the_plan_that_exist(tmp_path, monkeypatch):
     runs = []
-    monkeypatch.setattr("scalemodel.cli.pages.refresh", lambda paths: runs.append([path.name for path in paths]) or 0)
+    monkeypatch.setattr("scalemodel.cli.pages.run_all", lambda paths: runs.append([path.name for path in paths]) or 0)
     copied(tmp_path, "4", "17")
     folder = tmp_path / "asked"
     (folder / "17_when_do_we_run_out.ipynb").rename(folder / "budget.ipynb")
