@@ -78,7 +78,7 @@ jobs:
           python-version: "3.15"
       - run: pip install uv
       - run: uv venv
-      - run: uv pip install -r requirements.lock -e .
+      - run: uv pip install -c requirements.lock -e ".[notebooks]" --group dev
       - run: .venv\Scripts\scalemodel evaluate notebooks\orders.toml
       - run: .venv\Scripts\pytest --nbval notebooks
   publish:
