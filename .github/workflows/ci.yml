@@ -24,7 +24,7 @@ jobs:
           - part: slow-others
             command: ./dev test -m slow --ignore=tests/{plan,planner}
           - part: elsewhere
-            command: ./dev elsewhere 1
+            command: CC=gcc-14 ./dev elsewhere 1  # the default compiler has no -std=c23
           - part: wheel
             command: pipx install uv && .ci/test_wheel
     runs-on: ubuntu-24.04

@@ -27,6 +27,8 @@ jobs:
           pip install .
           python -c "from scalemodel import datasets; [datasets.fetch(name) for name in datasets.names()]"
       - run: ./dev ${{ matrix.command }}
+        env:
+          CC: gcc-14  # the default compiler has no -std=c23
   newest:
     runs-on: ubuntu-24.04
     timeout-minutes: 45

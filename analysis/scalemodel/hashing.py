@@ -21,7 +21,7 @@ from .errors import InputError, InputTypeError
 
 __all__ = ["ALGORITHMS", "Algorithm", "Prepared", "hash_keys", "key_bytes", "prepare"]
 
-type Keys = Sequence[int] | Sequence[str] | Sequence[bytes] | NDArray[Any] | pd.Series[Any] | pd.Index[Any] | pa.Array
+type Keys = Sequence[int] | Sequence[str] | Sequence[bytes] | NDArray[Any] | pd.Series | pd.Index | pa.Array
 """What can be hashed: integers, text or bytes, with all keys of one type."""
 
 type Integers = Words

@@ -42,14 +42,16 @@ def numeric_paths(*, with_plans: bool) -> list[str]:
 
 def moved_libm(folder: Path, seed: str) -> str:
     """Compile the library that moves last bits; return its path, or nothing where that cannot be done."""
-    if sys.platform != "linux" or not shutil.which("cc"):
+    compiler = os.environ.get("CC", "cc")
+    if sys.platform != "linux" or not shutil.which(compiler):
         print("elsewhere: no C compiler, or not Linux: the last bits of exp, log, ... stay as they are")
         return ""
     library = folder / "last_bits.so"
     chosen = [f"-DSEED={seed}", f"-DBITS={os.environ.get('LAST_BITS', '1')}"]
     link = ["-Wl,--no-as-needed", "-lm", "-ldl"]
     subprocess.run(
-        ["cc", "-std=c23", "-O2", "-fPIC", "-shared", *chosen, HERE / "last_bits.c", "-o", library, *link], check=True
+        [compiler, "-std=c23", "-O2", "-fPIC", "-shared", *chosen, HERE / "last_bits.c", "-o", library, *link],
+        check=True,
     )
     return str(library)
 

@@ -7,6 +7,7 @@ import re
 import subprocess
 import sys
 from importlib import import_module
+from typing import TypeAliasType
 
 import pytest
 from paths import ROOT
@@ -124,7 +125,7 @@ print("overrun_probability" in subject.__all__, hasattr(subject.overrun_probabil
 
 
 @pytest.mark.slow
-def test_each_lazy_import_and_each_public_signature_resolves():
+def test_each_lazy_import_alias_and_signature_resolves():
     """A wrong lazy import fails only on its first use, which can be a rare path."""
     for module_info in pkgutil.walk_packages(sm.__path__, "scalemodel."):
         if not module_info.name.endswith("__main__"):
@@ -132,3 +133,5 @@ def test_each_lazy_import_and_each_public_signature_resolves():
             for member in [getattr(module, name) for name in list(vars(module))]:
                 if inspect.isfunction(member) and member.__module__ == module.__name__:
                     inspect.signature(member)
+                elif isinstance(member, TypeAliasType):
+                    assert member.__value__

@@ -12,6 +12,8 @@ from own_algorithms import MyLru, linear, modulo
 from scipy import stats
 
 from scalemodel import cache
+from scalemodel._base.mapping import FrozenMapping
+from scalemodel._sweeps.own_code import own_code
 from scalemodel.errors import InputError, InputTypeError
 from scalemodel.latency.data import latency_of
 from scalemodel.placement import SCHEMES, Custom, build
@@ -415,3 +417,11 @@ def test_a_function_can_have_annotations_that_only_a_type_checker_resolves():
         return {"doubled": 2 * number}
 
     assert sweep(double, {"number": [1, 2]}, progress=False)["doubled"].tolist() == [2, 4]
+
+
+@pytest.mark.parametrize("mapping", [dict, frozendict, FrozenMapping])
+def test_own_code_is_found_inside_any_mapping(mapping):
+    def cost(load):
+        return 2 * load
+
+    assert own_code([mapping({"web": cost})]) == own_code([cost]) != {}

@@ -1,30 +1,45 @@
 """An immutable, hashable mapping for the fields of frozen models, and mappings without their missing values."""
 
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterator, Mapping
 
 from ..errors import InputTypeError
 from .check import quoted
 
 
-class FrozenMapping[K, V](frozendict[K, V]):
-    """A `frozendict` that prints as it was typed, so that the repr of a model shows its arguments.
+class FrozenMapping[K, V](Mapping[K, V]):
+    """An immutable mapping that can be hashed and pickled.
+
+    A `frozendict` cannot replace it: that prints its own name in the repr of each model, and an earlier pickle would
+    load as an empty one.
 
     Examples
     --------
-    >>> FrozenMapping({"a": 1})
-    {'a': 1}
+    >>> FrozenMapping({"a": 1}) == {"a": 1}, hash(FrozenMapping({"a": 1})) == hash(FrozenMapping({"a": 1}))
+    (True, True)
     """
+
+    def __init__(self, items: Mapping[K, V]) -> None:
+        self._items = dict(items)
 
     def __getitem__(self, key: K) -> V:
         try:
-            return super().__getitem__(key)
+            return self._items[key]
         except TypeError:
             if isinstance(key, Hashable):
                 raise
         raise InputTypeError(f"the key must be a name, such as {quoted(next(iter(self), 'a'))} (got {quoted(key)})")
 
+    def __iter__(self) -> Iterator[K]:
+        return iter(self._items)
+
+    def __len__(self) -> int:
+        return len(self._items)
+
+    def __hash__(self) -> int:
+        return hash(frozenset(self._items.items()))
+
     def __repr__(self) -> str:
-        return repr(dict(self))
+        return repr(self._items)
 
 
 def without_none[K, V](mapping: Mapping[K, V | None]) -> dict[K, V]:

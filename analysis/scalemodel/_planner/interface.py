@@ -10,7 +10,7 @@ from .moves import Change as Change
 
 
 @dataclass(frozen=True)
-class Knob[M: "CapacityModel"]:
+class Knob[M: CapacityModel]:
     """A number of which more is better, such as the nodes of a component.
 
     Attributes

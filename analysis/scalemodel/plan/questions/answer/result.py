@@ -44,7 +44,7 @@ def question[**P, R: Result](name: str) -> Callable[[Callable[P, R]], Callable[P
     return decorate
 
 
-def _ask_again[R: "Result"](
+def _ask_again[R: Result](
     ask: Callable[..., R], options: Sequence[Any], named_options: Mapping[str, Any], plan: Any
 ) -> R:
     return ask(plan, *options, **named_options)
