@@ -3,6 +3,7 @@
 import bz2
 import gzip
 import lzma
+import re
 import warnings
 import zipfile
 
@@ -54,6 +55,8 @@ def outcome(path):
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("error")
+            # As the manual says, a damaged field that was found automatically is left out with this warning.
+            warnings.filterwarnings("ignore", f".* cannot be read: {re.escape(str(path))}: ", UserWarning)
             assert Trace.read(path).requests > 0
     except ValueError as error:
         return of_error(error) or (None if str(path) in str(error) else f"no name in: {error}")
@@ -78,6 +81,13 @@ def test_a_damaged_file_gives_a_trace_or_a_one_sentence_error(folder, ending, co
     path = folder / f"damaged{ending}"
     path.write_bytes(data[:at] + more + (b"" if cut else data[at + len(more) :]))
     assert outcome(path) is None
+
+
+@pytest.mark.parametrize(("good", "damaged"), [(b"107.0", b"\x0107.0"), (b"False", b"Fal\x01e")])
+def test_a_damaged_field_that_nobody_named_is_left_out_with_a_warning(tmp_path, good, damaged):
+    (tmp_path / "damaged.csv").write_bytes(GOOD[".csv"].replace(good, damaged, 1))
+    with pytest.warns(UserWarning, match=r"cannot be read: .*damaged\.csv: "):
+        assert Trace.read(tmp_path / "damaged.csv").requests == len(TABLE)
 
 
 def header(shape, kind="<i8"):
