@@ -10,7 +10,7 @@ import tempfile
 from collections import OrderedDict
 from pathlib import Path
 
-import libcachesim  # type: ignore[import-untyped]
+import libcachesim
 import numpy as np
 import pandas as pd
 from cache_peers import clock_misses, fifo_misses, lru_curve, lru_misses, sieve_misses
