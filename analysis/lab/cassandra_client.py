@@ -6,9 +6,11 @@ import os
 import random
 import socket
 import time
+import warnings
 from collections.abc import Mapping, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass
+from importlib import import_module
 from types import TracebackType
 from typing import Any, Self
 
@@ -39,6 +41,8 @@ class CassandraClient:
     """A session that is connected to all nodes, and never retries a failed request."""
 
     def __init__(self, cluster: CassandraCluster) -> None:
+        with warnings.catch_warnings(action="ignore"):  # the driver tries event loops that are deprecated
+            import_module("cassandra.cluster")
         self.cluster = cluster
         self.avoided_node: int | None = None
         """A node that coordinates no request."""
