@@ -143,10 +143,11 @@ def days_of(texts, **options):
     return times.astype("datetime64[s]").astype("datetime64[D]").astype(str).tolist()
 
 
-def test_twelve_days_are_not_twelve_months():
+def test_the_firsts_of_months_are_months_unless_the_order_is_stated():
     texts = [f"01/{day:02}/2026" for day in range(1, 13)]
+    assert days_of(texts)[-1] == "2026-12-01"
     with pytest.raises(InputError, match="is ambiguous"):
-        days_of(texts)
+        days_of(texts[:2])
     assert days_of(texts, dates="month first")[-1] == "2026-01-12"
     assert days_of([f"{text} {hour}:00" for text in texts for hour in (8, 12, 16)])[-1] == "2026-01-12"
 

@@ -391,3 +391,17 @@ def test_data_sets_are_found_where_they_were_put(release, tmp_path, monkeypatch)
             (folder / path).touch()
             assert datasets.available(name)
             (folder / path).unlink()
+
+
+@releases_with("fitted_excel.toml")
+def test_a_history_that_excel_saved_is_read_as_it_was_meant(release):
+    history = read_plan("fitted_excel.toml")._timeline.history
+    assert history.peaks.tolist() == list(range(1510, 1630, 10))
+    assert str(history.end) == "2024-12-31"
+
+
+@releases_with("fitted_months.toml")
+def test_twelve_monthly_dates_are_read_as_they_were_meant(release):
+    history = read_plan("fitted_months.toml")._timeline.history
+    assert history.peaks.tolist() == list(range(1510, 1630, 10))
+    assert str(history.end) == "2024-12-31"

@@ -16,7 +16,7 @@ from ..errors import InputError
 from .layout import is_empty, plain
 from .numbers import normalised, one_of_each_shape, plain_number, without_groups
 from .table import Table
-from .time_numbers import are_serial_dates, from_serial_dates, to_epoch_seconds
+from .time_numbers import are_serial_dates, from_serial_dates, spell_dates, to_epoch_seconds
 
 MONTH = units.years / 12
 
@@ -381,11 +381,13 @@ def time_reader(table: Table, name: str) -> Callable[[Floats], Floats]:
         return np.asarray
     if unit := split_time_unit(name)[1]:
         return partial(np.multiply, unit)
-    first_numbers = np.array([number for text in table.examples(name)[:9] if (number := _first_reading(text))], float)
+    if spell_dates(examples := table.examples(name)):
+        raise InputError(f"{quoted(examples[0])} in column {quoted(name)} is a date: write it as 2026-12-22 09:00:01")
+    first_numbers = np.array([number for text in examples[:9] if (number := _first_reading(text))], float)
     is_serial = are_serial_dates(first_numbers, lambda: (block[name] for block in table.blocks(numbers=[name])))
     if is_serial is None:
         raise NeedsOption(
-            f"{quoted(table.examples(name)[0])} in column {quoted(name)} is ambiguous (seconds, or the serial date of "
+            f"{quoted(examples[0])} in column {quoted(name)} is ambiguous (seconds, or the serial date of "
             f"a spreadsheet): rename the column to '{name} (s)' or '{name} (days)'"
         )
     return from_serial_dates if is_serial else to_epoch_seconds

@@ -40,9 +40,10 @@ _MONTH_PREFIXES = (
 """How each month begins in English, German, French, Spanish, Portuguese, Italian and Dutch, without accents."""
 
 _ZONE = r"Z|UTC|GMT|[+-]\d{2}:?(?:\d{2})?"
-_SUFFIX = rf"(?:\s?[AaPp]\.?[Mm]\.?)?(?:\s?(?:{_ZONE}))?"
+_NO_BREAK = "\u00a0\u202f"  # for Arrow, these are no white space
+_SUFFIX = rf"(?:[\s{_NO_BREAK}]?[AaPp]\.?[Mm]\.?)?(?:\s?(?:{_ZONE}))?"
 _PARTS = re.compile(
-    r"(?P<day>|.*?[T\s]|.*?/\d{4}:)(?P<minute>\d{1,2}:\d\d)(?::(?P<second>(?:[0-5]\d|60)(?:[.,]\d+)?))?"
+    rf"(?P<day>|.*?[T\s{_NO_BREAK}]|.*?/\d{{4}}:)(?P<minute>\d\d?:\d\d)(?::(?P<second>(?:[0-5]\d|60)(?:[.,]\d+)?))?"
     rf"(?P<suffix>{_SUFFIX})(?P<year>\s+\d{{4}})?"
 )
 """A text with a time of day. C's asctime writes the year last."""
@@ -82,7 +83,7 @@ def _split(text: str) -> tuple[str, str, str]:
 
 def _day_match(day: str, form: str) -> re.Match[str] | None:
     patterns = _MONTH_PATTERNS if form == "month" else [_DAY_PATTERNS[form]]
-    text = day.rstrip(", \tT:")
+    text = day.rstrip(f", \tT:{_NO_BREAK}")
     return next(filter(None, (re.fullmatch(pattern, text) for pattern in patterns)), None)
 
 
@@ -95,7 +96,7 @@ def is_date(text: str) -> bool:
     (True, True, False, False)
     """
     day, minute, _ = _split(text.strip())
-    return bool(_ANY_DAY.fullmatch(day.rstrip(", \tT:") if minute else day)) if day else bool(minute)
+    return bool(_ANY_DAY.fullmatch(day.rstrip(f", \tT:{_NO_BREAK}") if minute else day)) if day else bool(minute)
 
 
 _ANY_DAY = re.compile(re.sub(r"\?P<\w+>", "?:", "|".join(filter(None, _DAY_PATTERNS.values()))))
@@ -124,8 +125,8 @@ def form_of(
     """Return the form of a column. For one of the `ORDERS`, `texts` must have all of its distinct days.
 
     A reading must have no month above 12. If several remain, the stated `order` decides, then a reading that alone
-    has evenly spaced rows, and then the `other_dates` of the table. A log, whose order no reading changes, takes the
-    fewest days. The year comes first only for evenly spaced rows.
+    has evenly spaced rows, then the `other_dates` of the table, and then a reading with only the firsts of months.
+    A log, whose order no reading changes, takes the fewest days. The year comes first only for evenly spaced rows.
 
     Examples
     --------
@@ -155,10 +156,13 @@ def form_of(
         return "year first"
     if len(steps_by_order) < 2 or np.array_equal(day_numbers["day first"], day_numbers["month first"]):
         return next(iter(steps_by_order), "day first")  # an invalid date is named when it is parsed
-    has_events = is_log or len({_split(text)[1] for text in texts[:1000]} - {""}) > 2  # these are not a month apart
+    times_of_day = {_split(text)[1] for text in texts[:1000]} - {""}
+    has_events = is_log or len(times_of_day) > 2  # these are not a month apart
     even_orders = [name for name, step in steps_by_order.items() if step == 1 or (step and not has_events)]
     other_orders = _readings([text for text in other_dates if is_date(text)]).keys() - {"year first"}
-    for remaining_orders in (even_orders, list(other_orders)):
+    may_be_months = not is_log and len(times_of_day) < 2
+    month_orders = [name for name in steps_by_order if may_be_months and _are_months(day_numbers[name])]
+    for remaining_orders in (even_orders, list(other_orders), month_orders):
         if len(remaining_orders) == 1:
             return remaining_orders[0]
     if is_log:
@@ -184,6 +188,11 @@ def _readings(texts: Iterable[str]) -> dict[str, Floats]:
             months = (np.where(year < 100, 2000 + year, year) - 1970) * 12 + month - 1
             readings[order] = months.astype("datetime64[M]").astype("datetime64[D]").astype(float) + day - 1
     return readings
+
+
+def _are_months(days: Floats) -> bool:
+    dates = np.unique(days).astype("datetime64[D]")
+    return len(dates) > 2 and bool((dates == dates.astype("datetime64[M]")).all())
 
 
 def _even_step(days: Floats) -> float:

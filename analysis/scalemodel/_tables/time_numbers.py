@@ -1,6 +1,7 @@
-"""Times that are written as numbers: since 1970, or as the serial dates of a spreadsheet."""
+"""Times that are written as numbers: since 1970, as the serial dates of a spreadsheet, or as the digits of a date."""
 
-from collections.abc import Callable, Iterable
+import re
+from collections.abc import Callable, Iterable, Sequence
 
 import numpy as np
 
@@ -13,6 +14,16 @@ SERIAL_DATES = (36_526, 73_051)
 
 SERIAL_EPOCH = 25_569
 """The serial date of 1970-01-01."""
+
+
+_DIGITS_OF_DATE = re.compile(
+    r"(?:199|20\d)\d(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])(?:(?:[01]\d|2[0-3])(?:[0-5]\d){0,2})?"
+)
+
+
+def spell_dates(texts: Sequence[str]) -> bool:
+    """Return whether all numbers are dates, such as 20260302 or 2026030215. Few counts of seconds are valid dates."""
+    return bool(texts) and all(map(_DIGITS_OF_DATE.fullmatch, texts))
 
 
 def to_epoch_seconds(times: Floats) -> Floats:

@@ -10,7 +10,6 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from .._io.encoding import check_decoded
 from .._tables.column_units import LATENCY_UNITS
 from ..errors import InputError
 from ..units import hours, minutes, ms
@@ -110,7 +109,6 @@ def _k6_range(text: str) -> tuple[float, float]:
     >>> [round(end, 6) for end in (*_k6_range("1.14s"), *_k6_range("1m2s"))]
     [1.14, 1.15, 62.0, 63.0]
     """
-    check_decoded([text])
     parts = re.findall(r"(\d+(?:\.\d+)?)([^\d.]*)", text)
     if not parts or not all(unit in GO_UNITS for _, unit in parts if unit):
         return (math.nan, math.nan)

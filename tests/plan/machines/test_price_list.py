@@ -38,7 +38,9 @@ def test_units_in_a_cloud_providers_table_are_parsed(tmp_path):
         encoding="utf-8",
     )
     found = machines(str(path))
-    assert found["i4i.large"] == Machine("i4i.large", 2, 16 * GiB, 468 * GB, pytest.approx(0.172 * 8766))
+    assert found["i4i.large"] == Machine(
+        "i4i.large", 2, 16 * GiB, 468 * GB, pytest.approx(0.172 * 8766), is_on_demand=True, in_usd=True
+    )
     assert found["m7.large"].disk is None
 
 

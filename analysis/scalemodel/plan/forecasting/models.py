@@ -311,7 +311,8 @@ def can_reserve(design: Design) -> bool:
         return False
     if node.price is not None and node.pricing == "on-demand":
         return False
-    is_listed = machine is not None and bool(machine.product or (machine.source and node.price is None))
+    says_on_demand = machine is not None and (machine.source or machine.is_on_demand or node.pricing == "on-demand")
+    is_listed = machine is not None and bool(machine.product or (says_on_demand and node.price is None))
     return machine is None or not is_listed or machine.reserved is not None
 
 

@@ -9,7 +9,7 @@ import numpy as np
 from ..._base.arrays import Floats
 from ..._base.check import quoted
 from ..._tables import dates
-from ..._tables.time_numbers import SERIAL_EPOCH, from_serial_dates, to_epoch_seconds
+from ..._tables.time_numbers import SERIAL_EPOCH, from_serial_dates, spell_dates, to_epoch_seconds
 from ...errors import InputError
 
 EPOCH = datetime.date(1970, 1, 1)
@@ -67,6 +67,8 @@ def parse_times(
     array([31., 59.])
     """
     first = texts[0]
+    if spell_dates(texts):
+        return dates.local_seconds([f"{text[:8]}T{text[8:]:0<4}" for text in texts])
     if _NUMBER.fullmatch(first) and not dates.is_month(first) and not re.fullmatch(r"(?:19|20)\d{6}", first):
         try:
             return from_numbers(np.array(texts, float)), np.zeros(len(texts))

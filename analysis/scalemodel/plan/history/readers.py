@@ -5,7 +5,6 @@ import json
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import closing
 from functools import partial
 from itertools import takewhile
 from operator import itemgetter
@@ -14,11 +13,11 @@ from typing import Any
 
 from ..._base.check import quoted
 from ..._base.progress import Stage
-from ..._io.encoding import ESCAPE, check_decoded
-from ..._tables import Table, Text, plain
+from ..._tables import Table, plain
 from ..._tables.column_units import parse_cells
 from ..._tables.layout import is_empty
 from ..._tables.rows import TOTAL, is_remark
+from ..._tables.text import read_whole
 from ...errors import InputError, malformed_as
 from ..quantity import readings, split
 from .months import is_time, parse_times
@@ -36,30 +35,16 @@ def series_in(
     path: Path | bytes, dates: str | None = None, decimal: str | None = None, *, of_sizes: bool = False
 ) -> list[Series]:
     """Return the series of a file or its bytes; the format is detected from the content."""
-    content = path if isinstance(path, bytes) else _content(path)
+    content = path if isinstance(path, bytes) else read_whole(path, MAX_BYTES, "export the hourly maxima instead")
     if content.lstrip()[:1] != b"{":
         table = Table(lambda: io.BytesIO(content), (*TIME_COLUMNS, "value"), decimal=decimal)
-        return list(_series_of_table(table, content, dates, of_sizes=of_sizes))
+        return list(_series_of_table(table, len(content), dates, of_sizes=of_sizes))
     try:
         reply = json.loads(content)
     except (ValueError, RecursionError) as error:
         raise InputError(f"the file is not valid JSON ({error}): export it again") from None
     with malformed_as(UNKNOWN_JSON_MESSAGE):
         return list(series_of_reply(reply))
-
-
-def _content(path: Path) -> bytes:
-    pieces = []
-    size = 0
-    with closing(Text(path)) as text:
-        while piece := text.read(2**20):
-            size += len(piece)
-            if size > MAX_BYTES:
-                raise InputError(
-                    f"the file is larger than {MAX_BYTES >> 20} MiB: export the maximum of each hour instead"
-                )
-            pieces.append(piece)
-    return b"".join(pieces)
 
 
 def time_column(table: Table) -> str | None:
@@ -72,12 +57,11 @@ def time_column(table: Table) -> str | None:
     return table.find(*TIME_COLUMNS) or (table.names[0] if is_first_unnamed else None)
 
 
-def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of_sizes: bool) -> Iterator[Series]:
+def _series_of_table(table: Table, size: int, date_order: str | None, *, of_sizes: bool) -> Iterator[Series]:
     """Yield a series for each column of numbers, and for each group where a column of names has several."""
     examples = {name: table.examples(name) for name in table.names}
     time_name = time_column(table)
     if time_name is None or len(table.names) < 2:
-        check_decoded([*table.names, *examples[table.names[0]]])
         raise InputError(f"the file must have a time column and a value column (got {', '.join(table.names[:10])})")
     non_time_columns = [
         name
@@ -93,7 +77,7 @@ def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of
     )
 
     def rows(*names: str) -> Iterator[Any]:
-        return _rows(table, len(content), time_name, names)
+        return _rows(table, size, time_name, names)
 
     numeric_columns = [
         name
@@ -116,11 +100,8 @@ def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of
             texts.append(text)
         if not times:
             return NO_SAMPLES
-        numbers = _without_placeholders(texts)
-        check_decoded([time_name, name, *numbers] if b"\\" in content else [])  # the dates check themselves
-        cells = parse_cells(table, name, numbers, of_sizes=of_sizes)
-        order = date_order or (_order_of_months(times) if plain(time_name) == "month" else None)
-        return Samples(*parse_times(times, order, table.other_dates(time_name)), *cells)
+        cells = parse_cells(table, name, _without_placeholders(texts), of_sizes=of_sizes)
+        return Samples(*parse_times(times, date_order, table.other_dates(time_name)), *cells)
 
     # The output of df states the unit of "Used" only in the name of the total, such as "1K-blocks".
     blocks_column = next((name for name in table.names if re.fullmatch(r"\d\w*-blocks", name)), "")
@@ -138,12 +119,6 @@ def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of
                 yield Series(
                     (f"{name} {label}", name, label, *group), partial(read, name, group), unit_name, may_be_sums
                 )
-
-
-def _order_of_months(texts: Sequence[str]) -> str | None:
-    """Return the order of dates such as 01/03/2026 in a column of months: the day is always the first."""
-    patterns = {"day first": r"0?1[-/]\d+[-/]\d+", "month first": r"\d+[-/]0?1[-/]\d+"}
-    return next((order for order, form in patterns.items() if all(re.match(form, text) for text in texts)), None)
 
 
 def _distinguishing_columns(label_columns: Sequence[str], rows: Iterator[tuple[str, ...]]) -> list[str]:
@@ -204,14 +179,14 @@ def _without_placeholders(texts: Sequence[str]) -> Sequence[str]:
     """Blank the words, such as "no data", with which a series starts or ends."""
     cells = list(texts)
     for indices in (range(len(cells)), reversed(range(len(cells)))):
-        for index in takewhile(lambda index: not re.search(r"\d", ESCAPE.sub("", cells[index])), indices):
+        for index in takewhile(lambda index: not re.search(r"\d", cells[index]), indices):
             cells[index] = ""
     return cells
 
 
 def _is_number(text: str) -> bool:
     """Return whether a text is a number, with or without a unit."""
-    number, unit = split(ESCAPE.sub("", text))  # such a number is refused when it is read
+    number, unit = split(text)
     return bool(readings(number)) and not re.search(r"\d", unit)
 
 
@@ -223,4 +198,5 @@ def _is_time_of_day_column(examples: Sequence[str]) -> bool:
 def _repeats_time_part(name: str, examples: Mapping[str, Sequence[str]]) -> bool:
     """Return whether a column repeats a part of the time, such as the week number."""
     text = examples[name][-1]
-    return plain(name) in (*TIME_COLUMNS, "year", "hour") or (is_time(text) and not _is_number(text))
+    bare_name = re.sub("^(?:unix|epoch)", "", plain(name)) or "time"
+    return bare_name in (*TIME_COLUMNS, "year", "hour") or (is_time(text) and not _is_number(text))

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ..._io.encoding import decoder
+from ..._io.encoding import decode_whole, decoder
 from ...errors import InputError
 
 MAX_JSON_BYTES = 64_000_000
@@ -62,7 +62,7 @@ def read_documents(path: Path) -> list[Any]:
     max_bytes = MAX_JSON_BYTES if is_json else MAX_YAML_BYTES
     if path.stat().st_size > max_bytes:
         raise InputError(_limit_exceeded_message(f"{max_bytes // 10**6} MB of {'JSON' if is_json else 'YAML'}"))
-    text = decoder(has_strings=is_json).decode(path.read_bytes(), final=True)
+    text = decode_whole(path.read_bytes())
     return [_parse_json(text)] if is_json else _parse_yaml(text)
 
 

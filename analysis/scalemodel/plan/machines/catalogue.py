@@ -14,10 +14,9 @@ from typing import Any, Literal, NamedTuple
 
 from ..._base import check as _check
 from ..._io.kept_file import kept
-from ..._tables import Table
 from ...errors import InputError
 from ...units import GB, MB, GiB, MiB
-from .price_list import VOLUME_PRICE, Machine, PriceCell, column_sign, file_version, machines
+from .price_list import VOLUME_PRICE, Machine, PriceCell, column_sign, file_version, machines, price_table
 
 CATALOGUE = Path(__file__).parent / "catalogue.csv"
 
@@ -115,6 +114,8 @@ class MachineType:
         Whether that product has such a class.
     unverified : tuple of str
         The prices that are estimates: "on-demand", "reserved" or both.
+    is_on_demand, in_usd : bool
+        Whether a user's price list says that `on_demand` is on demand, and that its prices are in dollars.
     """
 
     name: str
@@ -138,6 +139,8 @@ class MachineType:
     product: str = ""
     offered: bool = True
     unverified: tuple[Pricing, ...] = ()
+    is_on_demand: bool = False
+    in_usd: bool = False
 
     def price(self, pricing: Pricing = "reserved") -> float:
         """Return the price per year; without a reserved price, the price on demand."""
@@ -282,7 +285,8 @@ def _own_type(machine: Machine, path: str, listed_as: MachineType | None = None)
             number = PriceCell(row[column], column, label, _own_sign(path, column)).count()
             limits[field] = unit * number or None
     listed_type = replace(base_type, vcpu=machine.vcpu, memory=machine.memory, disk=disk, dated="", source="")
-    return replace(listed_type, on_demand=machine.price, reserved=None, unverified=(), **limits)
+    listed_type = replace(listed_type, is_on_demand=machine.is_on_demand, in_usd=machine.in_usd, unverified=())
+    return replace(listed_type, on_demand=machine.price, reserved=machine.reserved, **limits)
 
 
 def keep_price_list(path: str) -> None:
@@ -300,8 +304,7 @@ def _own_sign(path: str, column: str) -> str:
 
 @lru_cache(maxsize=64)
 def _sign_in_file(path: str, version: tuple[int, ...], column: str) -> str:
-    table = Table(Path(path), ["machine", "vcpu", "price"], named=True)
-    return column_sign(table, column, [row[column] for row in _own_rows(path, version).values()])
+    return column_sign(price_table(path), column, [row[column] for row in _own_rows(path, version).values()])
 
 
 def _kept_rows(path: str) -> Mapping[str, Mapping[str, str]]:
@@ -311,5 +314,5 @@ def _kept_rows(path: str) -> Mapping[str, Mapping[str, str]]:
 @lru_cache(maxsize=8)
 def _own_rows(path: str, _file_version: tuple[int, ...]) -> Mapping[str, Mapping[str, str]]:
     """Read the rows of a user's price list by machine, if it names its columns as the catalogue does."""
-    table = Table(Path(path), ["machine", "vcpu", "price"], named=True)
+    table = price_table(path)
     return {row["machine"]: row for _, row in table.rows(too_long=[])} if "machine" in table.names else {}

@@ -1,6 +1,7 @@
 """Reading machine price lists: the built-in list, or a user's export with its units, currencies and remarks."""
 
 import csv
+import io
 import math
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -13,11 +14,11 @@ from typing import NamedTuple
 
 from ..._base import check as _check
 from ..._base.unit_names import factor
-from ..._io.encoding import ESCAPE, check_decoded
 from ..._io.files import check_file_name
 from ..._io.kept_file import kept
 from ..._tables import Table
 from ..._tables.numbers import SIGNS, SignEvidence, normalised, plain_number
+from ..._tables.text import read_whole
 from ...errors import InputError, prefixed
 from ...units import GiB, years
 from ..quantity import quantity
@@ -38,6 +39,8 @@ COLUMNS = {
 """Accepted headers of each column, without units, in order of preference."""
 
 REQUIRED_COLUMNS = ("machine", "vcpu", "memory", "price")
+
+MAX_BYTES = 2**28
 
 MIN_YEARLY_PRICE = 50
 """A lower price with decimals and without a period is probably per hour or month."""
@@ -69,19 +72,24 @@ _PERIODS = {"hourly": "hour", "daily": "day", "monthly": "month", "yearly": "yea
 _PERIOD = re.compile(
     rf"(?:/|\bper\b|\ban?\b)\s*(?P<noun>[a-z]+)|\b(?P<adjective>{'|'.join(_PERIODS)})(?:ly)?\b", re.IGNORECASE
 )
+_TERM = re.compile(r"(?<![^\W_])\d[-_ ]?(?:years?|yrs?|y)(?![^\W_])", re.IGNORECASE)
 _HEADER_UNITS = re.compile(
     rf"(?:{_SIZE_UNIT}|{_CURRENCY}|{'|'.join(_PERIODS)}|per|in|h|hr|hour|day|mo|month|yr|year)", re.IGNORECASE
 )
 
 
 class Machine(NamedTuple):
-    """A machine type: vCPUs, bytes of memory and of local disk, and the price per year."""
+    """A machine type: vCPUs, bytes of memory and of local disk, and its prices per year."""
 
     name: str
     vcpu: int
     memory: float
     disk: float | None
     price: float
+    reserved: float | None = None
+    is_on_demand: bool = False
+    """Whether the list says that `price` is on demand."""
+    in_usd: bool = False
 
 
 class _PriceList(Mapping[str, Machine]):
@@ -146,17 +154,25 @@ def _built_in_machine(row: Mapping[str, str]) -> Machine:
     return Machine(row["machine"], int(row["vcpu"]), float(row["memory_gib"]) * GiB, disk, float(row["price"]))
 
 
+def price_table(path: str) -> Table:
+    """Return the table of a user's price list."""
+    content = read_whole(Path(path), MAX_BYTES, "keep one region and operating system")
+    return Table(lambda: io.BytesIO(content), [name for names in COLUMNS.values() for name in names], named=True)
+
+
 @lru_cache(maxsize=8)
 def _read(path: str, _file_version: tuple[int, ...]) -> Mapping[str, Machine]:
     prefix = f"the price list {path}"
     overlong_rows: list[dict[str, str]] = []
     with prefixed(f"{prefix}: "):
-        table = Table(Path(path), [name for names in COLUMNS.values() for name in names], named=True)
+        table = price_table(path)
         headers = _headers(table.names)
         rows = [row for _, row in table.rows(too_long=overlong_rows)]
-        _check_one_currency(table, headers["price"], rows)
+        currencies = _one_currency(table, headers["price"], rows)
         signs = {
-            header: column_sign(table, header, [row[header] for row in rows], is_large=key in ("price", "disk"))
+            header: column_sign(
+                table, header, [row[header] for row in rows], is_large=key in ("price", "reserved", "disk")
+            )
             for key, header in headers.items()
         }
     overlong_row_names = [row[headers["machine"]] for row in overlong_rows]
@@ -169,7 +185,7 @@ def _read(path: str, _file_version: tuple[int, ...]) -> Mapping[str, Machine]:
                 for key, header in headers.items()
             }
             try:
-                machine = _machine(name, cells)
+                machine = _machine(name, cells)._replace(in_usd="USD" in currencies)
             except InputError as error:
                 errors[name] = f"{prefix}: {error}"
             else:
@@ -191,30 +207,44 @@ def _headers(names: tuple[str, ...]) -> dict[str, str]:
     """Return the header of each column that the table has; of several prices, the one for the longest period."""
     ranked_headers = sorted(names, key=lambda name: (header_period(name) or math.inf, -names.index(name)))
     header_by_name = {without_units(name).replace(" ", ""): name for name in ranked_headers}
+    reserved_headers = sorted(filter(_is_reserved_header, reversed(ranked_headers)), key=lambda name: "3" not in name)
     headers = {}
     for column, accepted_names in COLUMNS.items():
         keys = [name.replace(" ", "") for name in accepted_names]
         candidates = [header_by_name[key] for key in keys if key in header_by_name]
         if column == "price":
-            candidates += filter(is_price_header, names)
+            candidates += [*filter(is_price_header, names), *reserved_headers]
         if candidates:
             headers[column] = candidates[0]
         elif column in REQUIRED_COLUMNS:
-            check_decoded(names)
             raise InputError(f"no column {column!r}; the columns are {', '.join(names[:20])}")
-    check_decoded(headers.values())
+    # Beside a plain price, "reserved" alone can count machines.
+    reserved = next((name for name in reserved_headers if headers["price"] not in reserved_headers), "")
+    if reserved and (_is_on_demand_header(headers["price"]) or reserved.lower() != "reserved"):
+        headers["reserved"] = reserved
     return headers
 
 
+def _is_reserved_header(header: str) -> bool:
+    return set(without_units(_TERM.sub("", header)).split()) - {"linux", "price", "cost"} == {"reserved"}
+
+
+def _is_on_demand_header(header: str) -> bool:
+    return "ondemand" in "".join(_words(header))
+
+
 def _machine(name: str, cells: Mapping[str, PriceCell]) -> Machine:
-    check_decoded(cell.text for column, cell in cells.items() if column != "machine")
+    price = cells["price"]
+    has_reserved = "reserved" in cells and re.search(r"\d", cells["reserved"].text)  # not "unavailable"
     has_disk = "disk" in cells and re.search(r"\d", cells["disk"].text)  # not "EBS only"
     return Machine(
         name,
         vcpu=round(cells["vcpu"].count()),
         memory=cells["memory"].size(),
         disk=(cells["disk"].size() or None) if has_disk else None,
-        price=cells["price"].yearly_price(),
+        price=price.yearly_price(),
+        reserved=cells["reserved"].yearly_price(header_period(price.header)) if has_reserved else None,
+        is_on_demand=_is_on_demand_header(price.header),
     )
 
 
@@ -252,7 +282,7 @@ class PriceCell:
         number = self._number(match["number"], small=unit.lower().startswith(("t", "p")))
         return int(match["before"] or match["after"] or 1) * quantity(f"{number}e0 {unit}", "bytes", self.subject)
 
-    def yearly_price(self) -> float:
+    def yearly_price(self, default_period: float | None = None) -> float:
         """Return the price per year. The period comes from the cell, else from the header, and is a year by default."""
         match = _PRICE.fullmatch(self.text)
         if match is None:
@@ -260,7 +290,7 @@ class PriceCell:
         rest = re.sub(r"\([^)]*\)?", _unless_remark, match["rest"] or "")
         if re.match(r"\s*[-–]\s*\W?\d|[^\w\s(/]\d", rest) or (_PERIOD.search(rest) and _period(rest) is None):
             raise self._unreadable("one price per hour, month or year")
-        period = _period(rest) or header_period(self.header)
+        period = _period(rest) or header_period(self.header) or default_period
         number = self._number(match["number"], small=bool(match["scale"]) or (period or years) <= 3600)
         price = quantity(f"{number}e0 {match['scale'] or ''}", "money", self.subject)
         if period is None and price < MIN_YEARLY_PRICE and price % 1:
@@ -298,8 +328,8 @@ def column_sign(table: Table, header: str, cells: Collection[str], *, is_large: 
     return table.sign_of_others(header) or (large_sign if is_large else table.sign_of_separator)
 
 
-def _check_one_currency(table: Table, price_header: str, rows: Iterable[Mapping[str, str]]) -> None:
-    """Refuse prices that cannot be compared. The cell names the currency, or else its own column or the header."""
+def _one_currency(table: Table, price_header: str, rows: Iterable[Mapping[str, str]]) -> frozenset[str]:
+    """Return the currencies that all prices can have. The cell names them, or else its own column or the header."""
     currency_header = table.find("currency") or ""
     first_prices: dict[frozenset[str], str] = {}
     for row in rows:
@@ -314,6 +344,7 @@ def _check_one_currency(table: Table, price_header: str, rows: Iterable[Mapping[
                 f"{_check.quoted(first_prices[first])} and {_check.quoted(first_prices[second])} have different "
                 "currencies: convert all prices to one currency"
             )
+    return min(first_prices, key=len, default=frozenset())
 
 
 def _currencies(text: str) -> frozenset[str]:
@@ -341,7 +372,6 @@ def is_price_header(header: str) -> bool:
 
 
 def _words(text: str) -> list[str]:
-    text = ESCAPE.sub(" ", text)  # such a column is refused when it is used
     return re.findall(r"[^\W_]+", re.sub(r"(?<=[a-z]{2})(?=[A-Z][a-zA-Z])", " ", text).lower())
 
 
@@ -361,6 +391,6 @@ def _period(text: str) -> float | None:
 
 def header_period(header: str) -> float | None:
     """Return the seconds that the prices in a column are for, if its header says so."""
-    words = _words(header.replace("/", " per "))
+    words = _words((_TERM.sub("", header) if "reserved" in header.lower() else header).replace("/", " per "))
     nouns = [word for word in words if word in ("h", "hr", "hour", "mo", "month", "year")]
     return _period(" ".join(words)) or (factor(nouns[-1], "seconds") if nouns else None)

@@ -129,7 +129,11 @@ def price_basis(design: Design) -> str:
         return ON_DEMAND if design.placing.hosted else ASSUMED_PRICE
     if node.price is not None or node.machine is None:
         return STATED_PRICE
-    return node.price_kind if node.machine.source else "own price list"
+    if node.machine.source:
+        return node.price_kind
+    if node.pricing == "reserved" and node.machine.reserved is not None:
+        return "reserved"
+    return ON_DEMAND if node.machine.is_on_demand or node.machine.reserved is not None else "own price list"
 
 
 def _unpriced(model: Model) -> tuple[str, ...]:

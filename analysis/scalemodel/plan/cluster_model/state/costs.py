@@ -286,7 +286,11 @@ def currency_of(design: Design) -> str:
     machine = design.node.machine
     if design.unit_prices:
         in_usd = has_list_unit_prices(design)
-    elif machine is not None and machine.source and design.price == machine.price(design.node.pricing):
+    elif (
+        machine is not None
+        and (machine.source or machine.in_usd)
+        and design.price == machine.price(design.node.pricing)
+    ):
         in_usd = True
     elif design.price is None:  # only traffic and a cache can have a price
         has_list_prices = design.traffic_prices == traffic_rule(design.machine_system).value
