@@ -132,3 +132,32 @@ def test_a_sorted_log_that_stops_during_an_overload_keeps_its_capacity_and_peak(
     fitted = fit_plan(written(log, starts, latencies, stamp, None, is_sorted=True))
     assert fitted.capacity.estimate.value == pytest.approx(100, rel=0.06)
     assert fitted.load.rate.value * fitted.load.peak.value == pytest.approx(140, rel=0.15)
+
+
+@pytest.mark.parametrize("form", ['"2.104" {:.3f}', '{:.3f} "2.104"', "{:.3f} 2.104", "0.000 {:.3f}"])
+def test_a_number_that_never_varies_is_no_time(log, form):
+    times = usual_times(50)
+    assert log([form.format(time) for time in times]).low == pytest.approx(times)
+
+
+@pytest.mark.parametrize(("trailer", "seconds"), [("0.037 0.033", 0.037), ("0.001 -", 0.001), ('"2.104"', 0)])
+def test_equal_lines_keep_their_times_but_not_a_version(log, trailer, seconds):
+    assert log([trailer] * 5).low.tolist() == [seconds] * 5
+
+
+def test_the_age_of_a_connection_beside_the_latency_is_refused(log):
+    times = usual_times(50)
+    with pytest.raises(InputError, match=r"rt=\$request_time"):
+        log([f"{31.45 + index:.3f} {time:.3f}" for index, time in enumerate(times)])
+    assert log([f"{31.45 + index:.3f} rt={time:.3f}" for index, time in enumerate(times)]).low == pytest.approx(times)
+
+
+@pytest.mark.parametrize(("longest", "next_time"), [(0.9, 0.001), (5.0, 0.06)])
+def test_times_that_do_not_rise_together_keep_the_longest(log, longest, next_time):
+    trailers = [f"{longest + index / 1000:.3f} {next_time + index % 2 / 1000:.3f}" for index in range(20)]
+    assert log(trailers).low == pytest.approx(longest + np.arange(20) / 1000)
+
+
+def test_slow_requests_with_two_decimals_are_no_gzip_ratio(log):
+    assert log(["1.25", "2.50", "1.75"]).low == pytest.approx([1.25, 2.5, 1.75])
+    assert np.isinf(log(["1.25", "2.50", "-"]).high).all()

@@ -263,3 +263,21 @@ def test_a_production_log_whose_mix_drifts_served_its_peak(low, high):
     log = Measurement(np.full(len(times), low), times, label=kind.astype(str), high=high)
     busiest_minute = np.bincount((times // 60).astype(int)).max() / 60
     assert rates.sum(axis=1).max() <= capacity(log) <= 1.02 * busiest_minute
+
+
+@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seconds_per_label", [12, 60])
+def test_the_labels_of_stages_do_not_lower_the_capacity(seed, seconds_per_label):
+    rng = np.random.default_rng(seed)
+    times = arrivals(rng, (60, 30), (60, 60), (60, 90), (60, 120))
+    latencies = queued(times, 0.04 * rng.gamma(6, 1 / 6, len(times)), 4)
+    log = Measurement(latencies, times, label=(times // seconds_per_label).astype(str))
+    assert capacity(log) == pytest.approx(100, rel=0.03)
+
+
+@pytest.mark.parametrize(("work", "rate"), [(0.004, 300), (0.004, 1300), (0.02, 260), (0.06, 60)])
+def test_cheap_requests_that_ran_alone_are_not_the_capacity(work, rate):
+    rng = np.random.default_rng(0)
+    cheap, costly = arrivals(rng, (40, rate)), 60 + arrivals(rng, (120, 35))
+    log, true_capacity = served(rng, 4, ("GET /home", work, cheap), ("GET /search", 0.1, costly))
+    assert 0.7 < capacity(log) / true_capacity < 1

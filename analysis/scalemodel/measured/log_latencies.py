@@ -9,8 +9,9 @@ import numpy as np
 lazy import pyarrow as pa
 lazy import pyarrow.compute as pc
 
-from .._base.arrays import Floats
+from .._base.arrays import Floats, Ints
 from .._base.check import NeedsOption, quoted
+from ..errors import InputError
 from .tables import unit_of
 
 _DURATION = r"(?P<minutes>(?:\d+h)?\d+m)?(?P<value>\d+(?:\.\d+)?)(?: ?(?P<unit>(?:[mnuµμ]|\\x..)?s\b))?"
@@ -28,6 +29,9 @@ _QUOTED = r'"([\d., :-]*)"|"(?:[^"\\]|\\.)*"'
 
 MIN_EPOCH_SECONDS = 1e9
 
+MAX_RATIO_TO_NEXT_TIME = 100
+"""A time of over a second that is this many times the next is probably no latency, but such as $connection_time."""
+
 LatencyReader = Callable[[Any], Floats]
 """Returns the seconds of each line, given its text after the size; NaN where there are none."""
 
@@ -38,9 +42,11 @@ def latency_reader(examples: list[str], unit: float | str | None) -> LatencyRead
         return partial(_matched_seconds, _NAMED, _bare_unit(named, unit))
     trailing = _usual_matches(_TRAILING, examples)
     has_stated_unit = any(match["unit"] or (unit is not None and "." not in match["value"]) for match in trailing)
-    if not has_stated_unit and _has_inner_times(examples):
-        return partial(_longest_time, 1.0 if unit is None else unit_of(unit))
-    if trailing and (has_stated_unit or unit is not None or not _are_other_numbers(trailing)):
+    constants = _constants(examples)
+    if not has_stated_unit and _has_inner_times(examples, constants):
+        _check_longest_times(examples, constants)
+        return partial(_longest_time, 1.0 if unit is None else unit_of(unit), constants)
+    if trailing and (has_stated_unit or unit is not None or not _are_other_numbers(trailing, len(examples))):
         return partial(_matched_seconds, _TRAILING, _bare_unit(trailing, unit))
     if upstream := _usual_matches(_NAMED_UPSTREAM, examples):
         return partial(_matched_seconds, _NAMED_UPSTREAM, _bare_unit(upstream, unit))
@@ -53,17 +59,43 @@ def _usual_matches(pattern: str, examples: list[str]) -> list[re.Match[str]]:
     return matches if 2 * len(matches) > len(examples) else []
 
 
-def _has_inner_times(examples: list[str]) -> bool:
+def _times_by_line(examples: list[str], constants: list[str]) -> list[list[str]]:
+    """Return the numbers of each line that look like nginx's times."""
+    lines, times = _times(pa.array(examples, pa.string()), constants)
+    return [
+        part.tolist() for part in np.split(np.array(times.to_pylist()), np.searchsorted(lines, range(1, len(examples))))
+    ]
+
+
+def _constants(examples: list[str]) -> list[str]:
+    """Return the numbers that every line has, such as a version. The only times of a very fast server can be equal."""
+    lines = set(map(frozenset, _times_by_line(examples, [])))
+    shared = frozenset.intersection(*lines) if len(examples) > 1 else frozenset()
+    return sorted(text for text in shared if len(lines) > 1 or (len(shared) == 1 and float(text) >= 1))
+
+
+def _has_inner_times(examples: list[str], constants: list[str]) -> bool:
     """Return whether most lines have one of nginx's times before their end."""
-    without_last_number = pa.array([text.rstrip().rstrip("0123456789.") for text in examples], pa.string())
-    return bool(2 * np.isfinite(_longest_time(1.0, without_last_number)).sum() > len(examples))
+    without_last_number = [text.rstrip().rstrip("0123456789.") for text in examples]
+    return 2 * sum(map(bool, _times_by_line(without_last_number, constants))) > len(examples)
 
 
-def _are_other_numbers(matches: list[re.Match[str]]) -> bool:
-    """Return whether some bare numbers are nginx's $msec or $gzip_ratio."""
-    median = np.median([float(match["value"]) for match in matches])
+def _check_longest_times(examples: list[str], constants: list[str]) -> None:
+    pairs = [sorted(map(float, times))[-2:] for times in _times_by_line(examples, constants) if len(times) > 1]
+    next_time, longest = np.median(pairs, axis=0) if 2 * len(pairs) > len(examples) else (0.0, 0.0)
+    if longest > max(1, MAX_RATIO_TO_NEXT_TIME * next_time):
+        raise InputError(
+            f"its latency is ambiguous, because its lines have times of about {longest:.3f} s and {next_time:.3f} s: "
+            "name the latency, as in rt=$request_time"
+        )
+
+
+def _are_other_numbers(matches: list[re.Match[str]], line_count: int) -> bool:
+    """Return whether some bare numbers are nginx's $msec, or its $gzip_ratio, which is fixed or at times absent."""
+    values = [float(match["value"]) for match in matches]
     decimals = {len(match["value"].partition(".")[2]) for match in matches}
-    return bool((decimals == {3} and median > MIN_EPOCH_SECONDS) or (decimals == {2} and median >= 1))
+    is_ratio = decimals == {2} and np.median(values) >= 1 and (len(values) < line_count or len(set(values)) == 1)
+    return bool(is_ratio or (decimals == {3} and np.median(values) > MIN_EPOCH_SECONDS))
 
 
 def _bare_unit(matches: list[re.Match[str]], unit: float | str | None) -> float:
@@ -96,13 +128,22 @@ def _converted(texts: Any, convert: Callable[[str], float]) -> Floats:
     return np.array([convert(text) for text in encoded.dictionary.to_pylist()], np.float64)[encoded.indices.to_numpy()]
 
 
-def _longest_time(bare_unit: float, texts: Any) -> Floats:
-    """Return the longest of nginx's times in each text. That is the request's, which includes those of upstreams."""
-    word_lists = pc.split_pattern(pc.replace_substring_regex(texts, _QUOTED, r"\1"), " ")
+def _times(texts: Any, constants: list[str]) -> tuple[Ints, Any]:
+    """Return the line and the text of each of nginx's times, without one occurrence of each constant."""
+    texts = pc.replace_substring_regex(texts, _QUOTED, r"\1")
+    for constant in constants:
+        texts = pc.replace_substring_regex(texts, rf"(^| ){re.escape(constant)}\b", " -", max_replacements=1)
+    word_lists = pc.split_pattern(texts, " ")
     words = pc.ascii_rtrim(pc.list_flatten(word_lists), ",")
     is_time = pc.match_substring_regex(words, _NGINX_TIME)
+    return pc.list_parent_indices(word_lists).filter(is_time).to_numpy(), words.filter(is_time)
+
+
+def _longest_time(bare_unit: float, constants: list[str], texts: Any) -> Floats:
+    """Return the longest of nginx's times in each text. That is the request's, which includes those of upstreams."""
+    lines, times = _times(texts, constants)
     longest = np.full(len(texts), np.nan)
-    np.fmax.at(longest, pc.list_parent_indices(word_lists).filter(is_time).to_numpy(), _floats(words.filter(is_time)))
+    np.fmax.at(longest, lines, _floats(times))
     return bare_unit * longest
 
 

@@ -11,6 +11,9 @@ from .sustained import MIN_DEVIATIONS, rows_by_kind
 REQUESTS_FOR_P99 = 1000
 """The size of a sample that shows a p99. That of a mix cannot be extrapolated from its lower percentiles."""
 
+REQUESTS_FOR_WORK = 20
+"""A kind that overloads the server has few requests before its own queue."""
+
 
 def mix_weights(requests: Requests, is_used: Bools, load_at_start: Callable[[], Floats]) -> tuple[Floats, Bools]:
     """Return the weight of each row with which the used part of a sample has the mix of all used rows.
@@ -51,6 +54,16 @@ def mix_weights(requests: Requests, is_used: Bools, load_at_start: Callable[[], 
     weights[is_left_out] *= 1 - count[is_left_out].sum() / totals.sum()  # they keep their share of the sample
     size = max(sampled.sum(), min(REQUESTS_FOR_P99, totals.sum()))
     return weights * (size / (weights * count).sum()), is_left_out
+
+
+def work_by_kind(kind: Ints, ok: Bools, latency: Floats, load_at_start: Floats) -> Floats:
+    """Return the relative work of each kind: the median latency of its requests that met the lowest load."""
+    work = np.zeros(kind.max() + 1)
+    for index, rows in rows_by_kind(kind, np.unique(kind[ok])):
+        served = rows[ok[rows]]
+        loads = load_at_start[served]
+        work[index] = np.median(latency[served[loads <= np.sort(loads)[:REQUESTS_FOR_WORK][-1]]])
+    return work
 
 
 def main_kinds(kind: Ints, count: Floats, seconds: Floats, windows: int) -> Bools:

@@ -8,6 +8,7 @@ import numpy as np
 
 from .._base.arrays import Bools, Floats, Ints
 from .rows import DROPPED_BITS
+from .saturation import MAX_LOAD_VARIATION
 from .windows import MAX_SLICES, total_time_since
 
 SUSTAINED_SHARE = 0.05
@@ -68,7 +69,9 @@ def shortest_period(latency: Floats, count: Floats) -> float:
     return 2 * p99
 
 
-def best_period(successes: Successes, seconds: float, step: float, quiet_latencies: Floats) -> SustainedPeriod:
+def best_period(
+    successes: Successes, seconds: float, step: float, quiet_latencies: Floats, work: Floats
+) -> SustainedPeriod:
     """Return the period with the highest throughput. It is at least the mean throughput until the last response.
 
     Among equally busy periods, the maximum is inflated by noise. To avoid this bias, alternate time slices locate the
@@ -83,6 +86,8 @@ def best_period(successes: Successes, seconds: float, step: float, quiet_latenci
         The time step in which the responses were counted, or 0.
     quiet_latencies : float64[kinds]
         The mean latency of each kind at low load; infinite if it is unknown.
+    work : float64[kinds]
+        The relative work of each kind.
     """
     period = min(period_seconds(seconds, successes.end - successes.start, successes.weight), seconds)
     slice_seconds = max(period / SLICES_PER_PERIOD, seconds / MAX_SLICES)
@@ -91,7 +96,7 @@ def best_period(successes: Successes, seconds: float, step: float, quiet_latenci
     edges = np.arange(math.ceil(seconds / slice_seconds - 1e-6) + 1, dtype=np.float64) * slice_seconds
     width = min(max(round(period / slice_seconds), 1), len(edges) - 1)
     responses = _per_slice(successes.end, successes.weight, edges)
-    shares = _shown_shares(successes, edges, width, quiet_latencies)
+    shares = _shown_shares(successes, edges, width, quiet_latencies, work)
 
     is_even = np.arange(len(responses)) % 2 == 0
     is_any = np.ones_like(is_even)
@@ -112,12 +117,13 @@ def best_period(successes: Successes, seconds: float, step: float, quiet_latenci
     )
 
 
-def _shown_shares(successes: Successes, edges: Floats, width: int, quiet_latencies: Floats) -> Floats:
+def _shown_shares(successes: Successes, edges: Floats, width: int, quiet_latencies: Floats, work: Floats) -> Floats:
     """Return the share of each period's rate of responses that holds for the mix of the whole log.
 
     A period is lengthened by the time for the requests that it lacks. One of them takes at most its latency at low
     load, and at most the gap between the responses of its kind in their busiest period. To demand the exact mix
-    instead would let a constant rate of health checks cap any step test near its mean.
+    instead would let a constant rate of health checks cap any step test near its mean. A kind that did not run in a
+    period may be the same request under the label of another stage, so it counts only if it is clearly slower.
     """
     period = edges[width]
     served = _served(successes, edges, width)
@@ -126,13 +132,15 @@ def _shown_shares(successes: Successes, edges: Floats, width: int, quiet_latenci
     may_lack = (mix < 1) & (mix * served.max() > MIN_DEVIATIONS**2)
     part_edges = np.append(edges[: -1 : max(width // PARTS_PER_PERIOD, 1)], edges[-1])
     responses_per_part = _per_slice(successes.end, successes.weight, part_edges)
+    responses = _moving_sums(_per_slice(successes.end, successes.weight, edges), width)
+    period_work = _moving_sums(_per_slice(successes.end, successes.weight * work[successes.kind], edges), width)
     for kind, rows in rows_by_kind(successes.kind, np.flatnonzero(may_lack)):
         requests = successes.at(rows)
         if _varies(_per_slice(requests.end, requests.weight, part_edges), mix[kind] * responses_per_part):
             own = _served(requests, edges, width)
             lacking = (mix[kind] * served - own).clip(min=0)
+            lacking *= (own >= 1) | (work[kind] * responses > MAX_LOAD_VARIATION * period_work)
             needed_seconds += lacking * min(quiet_latencies[kind], period / max(own.max(), 1))
-    responses = _moving_sums(_per_slice(successes.end, successes.weight, edges), width)
     return served / responses.clip(1e-9) * period / needed_seconds
 
 

@@ -67,7 +67,7 @@ def test_a_constant_load_gives_only_a_lower_bound_on_capacity():
     found = fit_plan(Measurement(np.full(len(times), 0.002), times))
     assert found.scaling is None
     assert "at least" in found.capacity.note
-    assert "peak" not in found.tables["workload"]
+    assert found.tables["workload"]["peak"] == 1
 
 
 def test_the_exponent_of_a_trace_lies_in_its_interval():

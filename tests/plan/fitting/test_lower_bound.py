@@ -122,13 +122,15 @@ def test_another_capacity_replaces_a_bound_without_a_contention(quiet_day):
     assert not quiet_day.plan.replace(**{"cluster.capacity": 80}).design.node.has_lower_bound
 
 
-def test_arrivals_that_were_not_sustained_are_no_bound():
-    """A spike of 5 s fits into a queue, so it does not show that the node can serve its rate."""
+@pytest.mark.parametrize(("wait", "failed", "bound"), [(0, 0, 200), (2, 0, 38), (0, 0.5, 29)])
+def test_a_spike_is_the_bound_only_if_it_neither_queued_nor_failed(wait, failed, bound):
+    """A spike of 5 s fits into a queue. Otherwise the bound is what the node served in 50 s."""
     rng = np.random.default_rng(0)
     times = np.append(rng.uniform(0, 1000, 20_000), rng.uniform(500, 505, 900))
-    fit = fit_plan(Measurement(rng.lognormal(np.log(0.04), 0.5, len(times)), times))
-    assert fit.is_lower_bound
-    assert fit.tables["cluster"]["capacity"] == pytest.approx(20 + 900 / 50, rel=0.1)
+    in_spike = (times > 500) & (times < 505)
+    latencies = rng.lognormal(np.log(0.04), 0.5, len(times)) + in_spike * wait * (times - 500) / 5
+    fit = fit_plan(Measurement(latencies, times, ok=~in_spike | (rng.random(len(times)) >= failed)))
+    assert fit.planned_capacity.estimate.value == pytest.approx(bound, rel=0.1)
 
 
 @pytest.mark.parametrize("seed", range(3))

@@ -1,9 +1,13 @@
 """Derive the plan of a cluster from measurements: workload, latency and node capacity."""
 
+import tomllib
+
 from ..._base import check as _check
+from ...errors import prefixed
 from ...measured import Measurement
 from ...measured.load import MeasuredLoad
 from ...workload import Trace
+from ..file.inputs.normalise import model_of, with_base_units
 from ..plan import Plan
 from ..questions.load_tests.fitted_popularity import zipf_exponent
 from ..questions.load_tests.measured_node import FittedNode
@@ -32,6 +36,14 @@ class Fitted(FittedNode):
     def plan(self) -> Plan:
         """The plan of the measured load on the tested nodes."""
         return Plan.of(title="As measured", **self.tables)
+
+    def to_toml(self) -> str:
+        """Return the plan file, with the source of each number as a comment."""
+        text = super().to_toml()
+        tables = tomllib.loads(text)
+        with prefixed("the measurements give no valid plan: "):
+            Plan.of(**with_base_units(tables, model_of(tables)))
+        return text
 
 
 def fit_plan(
@@ -74,7 +86,7 @@ def fit_plan(
     >>> times = ConstantLoad(100.0).arrivals(600.0)
     >>> fitted = fit_plan(Measurement(LogNormal(0.002, 0.8).sample(len(times)), times))
     >>> fitted.tables["workload"]
-    {'rate': 99.61}
+    {'rate': 99.61, 'peak': 1.0}
     """
     nodes = _check.whole(nodes, "nodes", 1)
     operations = _check.positive(operations, "operations", " of node operations per request")

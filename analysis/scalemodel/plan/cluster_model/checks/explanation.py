@@ -25,6 +25,7 @@ CAUSE_LABELS = {
     "zones": "zone failures",
     "regions": "region failures",
     "other shards": "refusals while another shard is down",
+    "errors": "risks.errors",
 }
 """The causes of downtime in words, where they differ from their names."""
 
@@ -187,13 +188,14 @@ def _availability(state: State) -> list[tuple[str, float]]:
     if failures is None:
         return []
     without_timeouts = replace(design, clients=None)
+    without_errors = replace(without_timeouts, risks=replace(design.risks, errors=0.0))
     designs = {}
     levels: dict[str, object] = {}
     for level, down in {"node": None, **failures.levels}.items():
         levels |= without_none({level: down})
-        risks = replace(design.risks, failures=with_levels_down(failures, levels), failovers_per_year=0)
+        risks = replace(without_errors.risks, failures=with_levels_down(failures, levels), failovers_per_year=0)
         designs[f"{level} failures"] = replace(without_timeouts, risks=risks)
-    designs |= {"failovers": without_timeouts, "timeouts": design}
+    designs |= {"failovers": without_errors, "errors": without_timeouts, "timeouts": design}
     steps: list[tuple[str, float]] = []
     for cause, step_design in designs.items():
         uptime = Model(step_design, state.model.workload).under(state.rate, state.lost).uptime or 0.0

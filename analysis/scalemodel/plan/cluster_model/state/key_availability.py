@@ -157,10 +157,13 @@ def worst_loss(design: Design, side: str, *, can_leave: bool) -> tuple[Design, Q
 def avoidable_downtimes(design: Design, read_fraction: float, *, can_leave: bool) -> dict[str, float]:
     """Return the share of the time that the worst key would gain without each cause of downtime, the largest first."""
     loss = worst_quorum_loss(design, can_leave=can_leave)
+    errors = design.risks.errors
     if loss.causes is None:
-        return {}
+        return {"errors": errors} if errors else {}
     quorum_loss = max(loss.causes.read, loss.causes.write)
     avoidable = {cause: share * quorum_loss for cause, share in loss.causes._shares_by_kind().items()}
+    if errors:
+        avoidable["errors"] = errors * (1 - quorum_loss)
     if failovers := counted_failovers(design, read_fraction):
         avoidable["failovers"] = failovers * (1 - quorum_loss)
     if 0 < (refusals := coverage_refusals(design)) < 1:

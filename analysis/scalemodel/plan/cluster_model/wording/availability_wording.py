@@ -34,6 +34,7 @@ CURES = {
     "regions": "add regions (cluster.regions)",
     "failovers": "make failovers shorter (placement.takeover) or rarer (risks.failovers_per_year)",
     "other shards": "keep serving the remaining keys (placement.full_coverage = false)",
+    "errors": "fix the errors that occur at any load (risks.errors)",
 }
 """What reduces each cause of downtime."""
 
@@ -85,7 +86,7 @@ def cure(cluster: ClusterModel, rebuild: Rebuild[ClusterModel] | None) -> str:
     cause, _ = largest_cause(cluster.model)
     if cause == "regions" and _in_more_regions(cluster, rebuild) is None:
         return ""
-    return CURES.get(cause, "") if cause == "regions" or _places_nodes(cluster.design) else ""
+    return CURES.get(cause, "") if cause in ("regions", "errors") or _places_nodes(cluster.design) else ""
 
 
 def more_regions_text(cluster: ClusterModel, rebuild: Rebuild[ClusterModel] | None) -> str:

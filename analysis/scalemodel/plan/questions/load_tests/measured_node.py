@@ -14,7 +14,7 @@ from ...._base.mapping import without_none
 from ...._io.toml import comment, commented, toml
 from ....capacity import USLFit, fit_usl
 from ....capacity.load_curve import UTILISATION_AT_BOUND, stretch
-from ....display import Shown, axes, format_count, format_time
+from ....display import Shown, axes, format_count, format_share, format_time
 from ....errors import InputError
 from ....latency import Latency, from_percentiles
 from ....measured import Measurement
@@ -23,12 +23,15 @@ from ....measured.load import Estimate, MeasuredLoad
 from ....measured.load_steps import load_steps, pauses_under_load
 from ....measured.runs import runs_of
 from ....measured.saturation import MAX_RATIO_WITHIN_STEP
+from ....units import days
 from ....workload import Trace
 from ...cluster_model.guesses import MIN_SLOWER_REQUESTS
 from ...cluster_model.state.state import Model, p99_seconds
 from ...file import PlanTables
 from ...file.inputs.defaults import fill_in
 from ...file.inputs.lower_bound import BOUND_KEY
+from ...file.tables.amounts import MULTIPLE
+from ...file.tables.values import MAX_LOAD_MULTIPLE
 from .fitted_contention import (
     MAX_STEP_UTILISATION,
     MAX_STRETCH_OF_LOWEST_STEP,
@@ -107,6 +110,13 @@ class FittedNode(Shown):
     operations: float = 1.0
     trace: Trace | None = None
 
+    def __post_init__(self) -> None:
+        measured = self.load.measured
+        if not measured.ok.any():
+            raise InputError(f"the test shows no capacity ({self.load.counted}): fix the errors, and run it again")
+        if measured.step >= days and not measured._runs:
+            raise InputError("the rows are averages of a day or more, which hide the peak: export hourly rows")
+
     @cached_property
     def scaling(self) -> USLFit | None:
         """Throughput over requests in flight; None if the concurrency hardly varied or there are too few points."""
@@ -180,25 +190,32 @@ class FittedNode(Shown):
             if self.is_lower_bound:
                 note += "; it belongs to the lower bound, so delete it with that key"
             fitted_values.append(FittedValue("latency.contention", _exact(self._contention), note))
-        if self.load.everything.failures:
-            fitted_values.append(self._errors())
-        return tuple(fitted_values)
+        errors = self._errors()
+        return (*fitted_values, errors) if errors.estimate.value else tuple(fitted_values)
 
     def _errors(self) -> FittedValue:
-        requests = self.load.everything
+        measured = self.load.everything
+        share = measured.failures / measured.requests
         note = "share of requests that failed"
+        if (overload := self.load._overload) and overload.failures:
+            measured = self.load.measured
+            share = (measured.failures - overload.failures) / (measured.requests - overload.requests)
+            note += " below the capacity"
         if timeouts := [sample.low[~sample.ok].max() for sample in self.samples.values() if not sample.ok.all()]:
             seconds = format_time(max(timeouts))
             note += f"; the slow ones are also in the latency, so a clients.timeout below {seconds} counts them twice"
-        return FittedValue("risks.errors", _exact(requests.failures / requests.requests), note, most=1.0)
+        return FittedValue("risks.errors", _exact(share), note, most=1.0)
 
     def _direct_values(self) -> Iterator[FittedValue]:
         """Yield the numbers that need no model."""
         load = self.load
-        yield FittedValue("workload.rate", load.rate, "mean requests per second")
-        if load.peak is not None:
-            period = f", in the busiest {format_time(load._spike_seconds)}" if load._spike_seconds else ""
-            yield FittedValue("workload.peak", load.peak, f"peak-to-mean ratio{period}")
+        peak = load.peak or _exact(1)
+        excess = max(peak.value / MAX_LOAD_MULTIPLE, 1)
+        raised = f", times {excess:.3g} because a peak can be at most {MAX_LOAD_MULTIPLE:,}" if excess > 1 else ""
+        yield FittedValue("workload.rate", load.rate.times(excess), f"mean requests per second{raised}")
+        period = f", in the busiest {format_time(load._spike_seconds)}" if load.peak and load._spike_seconds else ""
+        peak = _exact(MAX_LOAD_MULTIPLE) if excess > 1 else peak
+        yield FittedValue("workload.peak", peak, f"peak-to-mean ratio{period}", MULTIPLE.plain[1])
         if load.read_fraction is not None:
             yield FittedValue("workload.read_fraction", load.read_fraction, "from the request labels", most=1.0)
         if self.trace is not None:
@@ -355,7 +372,9 @@ class FittedNode(Shown):
                     sample = self.samples[name]
                     lines += commented(f"{name} = {toml(percentiles)}", sample.title + estimates_text(sample, value))
                 else:
-                    lines += commented(f"{name} = {toml(value, grouped=True)}", notes[f"{table}.{name}"])
+                    needs_unit = name == "peak" and isinstance(value, float) and value >= MULTIPLE.plain[1]
+                    text = toml(f"{value:g}x" if needs_unit else value, grouped=True)
+                    lines += commented(f"{name} = {text}", notes[f"{table}.{name}"])
         text = "\n".join(lines + self._observed_lines()) + "\n"
         # A fourth decimal shows that the dot of 4.061 does not separate thousands.
         return re.sub(r"(?m)^(?:# )?(?:rate|capacity) = [1-9]\.\d{3}\b", r"\g<0>0", text)
@@ -364,12 +383,11 @@ class FittedNode(Shown):
         """Return a commented [observed], in which one CPU reading replaces a lower bound."""
         if not self.is_lower_bound:
             return []
-        peak_rate = self.load.rate.value * (self.load.peak.value if self.load.peak else 1)
         return [
             "",
             *comment("To replace the lower bound, uncomment this table and fill in the CPU."),
             "# [observed]",
-            f"# rate = {toml(_rounded(peak_rate), grouped=True)}  # the peak",
+            f"# rate = {toml(_rounded(self.load._peak_rate.value), grouped=True)}  # the peak",
             f"# nodes = {self.nodes}",
             f"# replicas = {self._replicas}",
             '# cpu = "?%"  # of the busiest node, at that rate',
@@ -379,6 +397,9 @@ class FittedNode(Shown):
         """Return the comment lines that open the plan file: what was measured, and what the user must still add."""
         notes = dict.fromkeys([*self.load.notes, *(note for sample in self.samples.values() for note in sample.notes)])
         lines = [*comment(f"from {self.load.counted}"), *(line for note in notes for line in comment(note))]
+        if (overload := self.load._overload) and overload.failures:
+            share = format_share(overload.failures / overload.requests)
+            lines += comment(f"in the overload, {share} of the requests failed; risks.errors leaves them out")
         lines += self._run_lines()
         lines += [line for text in self._missed_steps() for line in comment(text)]
         for side, sample in self.samples.items():
