@@ -1,4 +1,4 @@
-"""Bytes that are not UTF-8 block nothing in a remark or a key, and are refused where their meaning matters."""
+"""A file that is read whole can be in Windows-1252. In a stream, such bytes are refused only where they matter."""
 
 import gzip
 import io
@@ -69,22 +69,50 @@ def test_a_remark_blocks_nothing(saved):
         (Trace.read, "key,ttl\na,1\xa0500\nb,5\n"),
         (Trace.read, "key,time_µs\na,1\nb,2\n"),
         (Trace.read, "Schlüssel\nuser:1\nuser:2\nuser:1\n"),
-        (price, "machine,vcpu,memory,price,disk\xa0(GB)\na,2,8,500,900\n"),
         (Trace.read, "key,time\na,1 Mar 2026\nb,2 März 2026\n"),
-        (price, "machine,vcpu,memory,price\na,2,8,1\xa0500\n"),
-        (price, "machine,vcpu,memory,price\na,2,8,€500\n"),
-        (price, "machine,vcpu,memory,price (€/h)\na,2,8,0.5\n"),
-        (price, "machine,vcpu,memory,€/hour\na,2,8,0.5\n"),
-        (history, "month,rps\nJan 2026,5\nFeb 2026,6\nMärz 2026,7\n"),
-        (history, "month,rps\nFeb 2026,5\nMärz 2026,6\nApr 2026,7\n"),
-        (history, "month;rps\n2026-01;1\xa0500\n2026-02;1\xa0600\n2026-03;1\xa0700\n"),
-        (history, "month,requêtes/día\n2026-01,5\n2026-02,6\n2026-03,7\n"),
     ],
 )
-def test_a_number_a_date_or_a_used_header_is_refused(saved, read, text):
-
+def test_a_number_a_date_or_a_used_header_of_a_stream_is_refused(saved, read, text):
     with pytest.raises(InputError, match=ADVICE):
         read(saved(text))
+
+
+@pytest.mark.parametrize("encoding", ["cp1252", "utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize(
+    ("text", "yearly_price"),
+    [
+        ("price,disk\xa0(GB)\na,2,8,500,900", 500),
+        ("price\na,2,8,1\xa0500", 1500),
+        ("price\na,2,8,€500", 500),
+        ("price (€/h)\na,2,8,0.5", 4383),
+        ("€/hour\na,2,8,0.5", 4383),
+    ],
+)
+def test_a_price_list_is_read_in_each_encoding(saved, text, yearly_price, encoding):
+    assert price(saved(f"machine,vcpu,memory,{text}\n".encode(encoding))) == pytest.approx(yearly_price)
+
+
+@pytest.mark.parametrize("encoding", ["cp1252", "utf-8", "utf-16"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "month,rps\nJan 2026,1500\nFeb 2026,1600\nMärz 2026,1700\n",
+        "Monat;rps\nJan 26;1500\nFeb 26;1600\nMär 26;1700\n",
+        "month;rps\n2026-01;1\xa0500\n2026-02;1\xa0600\n2026-03;1\xa0700\n",
+        "Día,rps\n01.01.2026\xa000:00,1500\n01.02.2026\xa000:00,1600\n01.03.2026\xa000:00,1700\n",
+    ],
+    ids=range(4),
+)
+def test_a_history_is_read_in_each_encoding(saved, text, encoding):
+    path = saved(text.encode(encoding))
+    [samples] = history(path)
+    assert samples.values.tolist() == [1500, 1600, 1700]
+    assert (samples.times / 86_400).tolist() == [20_454, 20_485, 20_513]
+    assert "history = " in CliRunner().invoke(main, ["fit", str(path)]).stdout
+
+
+def test_bytes_that_windows_1252_lacks_block_nothing_in_a_remark(saved):
+    assert price(saved(b"machine,vcpu,memory,price,remark\na,2,8,500,\x81\x8d\n")) == 500
 
 
 @pytest.mark.parametrize("field", ['"time_µs": 1', '"time": "1 März 2026"', '"size": "1\xa0500"'], ids=range(3))
@@ -105,8 +133,15 @@ REPORTS = {
 }
 
 
-@pytest.mark.parametrize("report", REPORTS)
-def test_the_microseconds_of_a_report_are_refused(saved, report):
+@pytest.mark.parametrize("report", ["k6", "vegeta"])
+def test_the_microseconds_of_a_report_are_read(saved, report):
+    plain, accented = (sm.measured.read(saved(REPORTS[report].format(time), "run.txt")) for time in ("150us", "150µs"))
+    assert accented.low.tolist() == plain.low.tolist()
+    assert accented.low.min() == pytest.approx(150e-6, rel=0.01)
+
+
+@pytest.mark.parametrize("report", ["log", "named in a log"])
+def test_the_microseconds_of_a_log_are_refused(saved, report):
     assert sm.measured.read(saved(REPORTS[report].format("150us"), "run.txt")).low.min() < 0.001
     with pytest.raises(InputError, match=ADVICE):
         sm.measured.read(saved(REPORTS[report].format("150µs"), "run.txt"))
@@ -145,7 +180,7 @@ def test_a_chunk_of_ascii_is_decoded_where_it_must_be():
 
 
 def test_an_accent_leaves_a_json_manifest_valid(saved):
-    assert read_documents(saved('{"owner": "Jörg"}', "state.json")) == [{"owner": r"J\xf6rg"}]
+    assert read_documents(saved('{"owner": "Jörg"}', "state.json")) == [{"owner": "Jörg"}]
 
 
 def test_a_log_may_begin_with_the_nuls_of_logrotate(saved):
@@ -194,9 +229,3 @@ def test_a_binary_file_is_no_list_of_keys(saved):
 def test_the_content_shows_the_compression(saved, name, content):
     with Text(saved(content, name)) as text:
         assert text.read() == b"a\nb\n"
-
-
-def test_fit_names_the_encoding_of_a_history_and_does_not_take_it_for_a_load_test(saved):
-    run = CliRunner().invoke(main, ["fit", str(saved("Monat;rps\nFebruar 2026;5\nMärz 2026;6\nApril 2026;7\n"))])
-    assert run.exit_code == 2
-    assert "CSV UTF-8" in " ".join(run.output.split())

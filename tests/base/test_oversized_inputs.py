@@ -127,6 +127,8 @@ def test_a_long_run_of_one_character_is_read_or_refused(tmp_path, name, template
     )
     if plan == "prices":
         assert read_plan(folder / "prices.toml").design.price == 1000
+    elif plan == "history" and "{spaces}" in template:
+        assert read_plan(folder / "history.toml").value("rate") == 1
     else:
         with pytest.raises(InputError, match=f"{plan}.toml"):
             read_plan(folder / f"{plan}.toml")

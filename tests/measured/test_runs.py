@@ -17,7 +17,7 @@ from scalemodel.cli import main
 from scalemodel.measured import MeasuredLoad, Measurement, read, together
 from scalemodel.measured.file_sets import read_files
 from scalemodel.measured.formats import READERS
-from scalemodel.plan import fit_plan
+from scalemodel.plan import Plan, fit_plan
 from scalemodel.plan.questions.load_tests.fitted_percentiles import plan_percentiles
 
 START = 1_800_000_000
@@ -394,7 +394,9 @@ def test_a_short_cloudwatch_export_gives_its_rate_with_the_suggested_option(tmp_
     series["Timestamps"] = [f"2026-03-03T10:0{minute}:00+00:00" for minute in range(3)]
     (path,) = write(tmp_path, json.dumps({"MetricDataResults": [series]}))
     assert "-o per=" in fit(path).stderr
-    assert tomllib.loads(fit(path, "-o", "per=60 s").stdout)["workload"] == pytest.approx({"rate": 100, "peak": 1.25})
+    workload = tomllib.loads(fit(path, "-o", "per=60 s").stdout)["workload"]
+    load = Plan.of(workload=workload, cluster={"nodes": 3, "capacity": 1000}).workload.load
+    assert (load.mean(), load.peak()) == pytest.approx((100, 125))
 
 
 def test_parts_made_in_python_keep_their_times():

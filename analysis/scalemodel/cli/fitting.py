@@ -106,7 +106,9 @@ def fit(
     options = dict(map(option_value, more)) | {name: value for name, value in readings.items() if value is not None}
     if own_names := sorted(options.keys() & {"format", "path", "paths"}):
         raise InputError(f"-o cannot set {own_names[0]}: pass the files as arguments, and their format as --format")
-    if kind == "history" or (kind == "auto" and "latency" not in options and are_histories(paths)):
+    if kind == "history" or (
+        kind == "auto" and "latency" not in options and ("column" in options or are_histories(paths))
+    ):
         echo(history_plan(paths, options), nl=False)
         return
     with Stage("Reading"):

@@ -61,5 +61,5 @@ def print_forecast(
         echo(json.dumps({"question": "forecast"} | answer.to_dict(), indent=2))
         return
     echo_answer(answer.full_text() if everything and answer.applies else str(answer))
-    if start is not None and (age := (today - start).days) > MAX_AGE_DAYS:
+    if answer.applies and start is not None and (age := (today - start).days) > MAX_AGE_DAYS:
         echo(f"The forecast starts on {start}, {age:,} days ago. Update the plan's load.")

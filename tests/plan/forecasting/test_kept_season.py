@@ -155,7 +155,7 @@ def test_a_yearly_sale_counts_once_on_top_of_the_season():
     plan = cluster(load.mask((load.index.month == 8) & load.index.day.isin([10, 11]), 2 * load))
     stated = plan.replace(growth=plan.value("growth"))
     assert monthly_peaks(stated) == pytest.approx(monthly_peaks(plan), rel=0.01)
-    assert ", and spikes every year in August" in stated._timeline.kept_pattern_text
+    assert ", and spikes every year in August" in stated._timeline.pattern_text
 
 
 def test_the_usual_peak_beside_a_sale_of_the_first_month_gives_the_median_forecast():

@@ -50,16 +50,15 @@ def test_a_december_that_was_seen_once_is_expected_and_named():
     assert forecast.to_frame()["peak_p50"][0] == pytest.approx(6331, rel=0.05)
     for answer in (forecast, plan.evaluate()):
         assert "higher in December 2025, which is expected every year" in " ".join(str(answer).split())
-        assert "in any month" not in " ".join(str(answer).split())
 
 
-def test_the_answer_says_that_a_single_sale_counts_in_any_month():
+def test_a_backfill_that_was_seen_once_causes_no_order_before_its_month():
     def factor(days):
         return np.where((days >= "2025-10-08") & (days <= "2025-10-17"), 2.5, 1)
 
-    plan = cluster(history("2025-03-01", "2026-05-31", factor))
-    for answer in (plan.forecast(), plan.evaluate()):
-        assert "Until a sale has returned, orders allow for it in any month." in " ".join(str(answer).split())
+    forecast = cluster(history("2025-03-01", "2026-05-31", factor)).forecast()
+    assert "capacity runs out in October 2026" in " ".join(str(forecast).split())
+    assert forecast.to_frame()["peak_p95"][:3].max() < 16 * 600 * 0.7
 
 
 def test_a_sale_that_has_returned_counts_only_in_its_month():
@@ -68,7 +67,6 @@ def test_a_sale_that_has_returned_counts_only_in_its_month():
 
     trend = cluster(history("2024-09-01", "2025-10-31", factor))._timeline.load
     assert [season.is_repeated for season in trend.short_seasons] == [True]
-    assert not trend.has_single_sale
     paths = trend.paths(trend.history.first_month_ahead, 9).peak
     assert np.quantile(paths, 0.97) < 2 * np.median(paths)
 
@@ -123,10 +121,10 @@ def wandering(seed, swing):
 
 
 def test_only_a_clear_pattern_is_called_a_season():
-    false_texts = [wandering(seed, 0.0).kept_pattern_text for seed in range(10)]
+    false_texts = [wandering(seed, 0.0).pattern_text for seed in range(10)]
     assert not any("season" in text for text in false_texts)
     assert any("varies by month" in text for text in false_texts)
-    assert sum("has a season" in wandering(seed, 0.3).kept_pattern_text for seed in range(10)) >= 8
+    assert sum("has a season" in wandering(seed, 0.3).pattern_text for seed in range(10)) >= 8
 
 
 def summer_history():

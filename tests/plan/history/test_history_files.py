@@ -106,7 +106,6 @@ def test_every_export_gives_the_same_days(tmp_path, name):
         (table("time,x", lambda t, v: f"{t:%F %T},0"), "all values are 0"),
         (table("time,node,x", lambda t, v: f"{t:%F %T},a,{v}\n{t:%F %T},b,{v / 2}"), "2 series.*sum = true"),
         (table("time,x", lambda t, v: f"{t:%F %T},{v}\n{t:%F %T},{v / 2}"), "several values for the same"),
-        (prometheus({}, points=POINTS[: 4 * 83]), "only 83 days of data, and a forecast needs 12 weeks"),
         (prometheus({"le": "0.1"}), "histogram"),
         (prometheus(), "no numeric series"),
         (prometheus({})[:-9], "not valid JSON"),
@@ -225,4 +224,5 @@ def test_fit_asks_for_the_unit_and_writes_it(tmp_path):
 def test_a_short_export_of_rates_and_latencies_is_not_read_as_counts(tmp_path):
     rows = "".join(f"{stamp},10000,3\n" for stamp in stamps(TIMES[0] + 3600 * np.arange(48)))
     (tmp_path / "days.csv").write_text(f"time,requests/s,latency_ms\n{rows}", encoding="utf-8")
-    assert tomllib.loads(fit(tmp_path / "days.csv").output)["workload"]["rate"] == pytest.approx(10_000, rel=0.03)
+    workload = tomllib.loads(fit(tmp_path / "days.csv").output)["workload"]
+    assert Plan.of(workload=workload, cluster=CLUSTER).workload.load.mean() == 10_000

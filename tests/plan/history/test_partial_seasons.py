@@ -173,9 +173,25 @@ def test_a_launch_in_the_month_of_a_sale_stays(last_sale, launch, last):
     assert trend.next_peak == pytest.approx(peaks.iloc[0], rel=0.06)
 
 
-def test_a_sale_that_was_seen_once_can_come_in_any_month():
+def test_a_sale_that_was_seen_once_returns_only_in_its_month():
     trend, peaks, _ = forecast("2025-03-01", "2026-03-31", sale)
-    assert firm_order(trend, 3) == pytest.approx(2.5 * peaks.iloc[2], rel=0.1)
+    assert firm_order(trend, 3) == pytest.approx(peaks.iloc[2], rel=0.12)
+    assert firm_order(trend, 7) > peaks.iloc[6] > 2.5 * peaks.iloc[2]
+
+
+@pytest.mark.parametrize("last", ["2026-10-31", "2026-11-12"])
+def test_a_season_in_the_first_month_returns(last):
+    trend, peaks, _ = forecast("2025-11-01", last, lambda dates: 2.2 ** between(dates, "11-15", "12-24"))
+    assert firm_order(trend, 2) == pytest.approx(peaks.iloc[:2].max(), rel=0.15)
+
+
+@pytest.mark.parametrize(
+    "factor", [lambda dates: 2.2 ** (dates >= "2025-11-15"), lambda dates: 2.2 ** (dates <= "2025-12-24")]
+)
+def test_a_launch_or_a_fall_in_the_first_months_is_no_season(factor):
+    trend, peaks, _ = forecast("2025-11-01", "2026-10-31", factor)
+    assert not trend.short_seasons
+    assert firm_order(trend, 2) == pytest.approx(peaks.iloc[1], rel=0.15)
 
 
 @pytest.mark.parametrize(("first_day", "times"), [(2, 2.5), (12, 1)])
@@ -202,10 +218,10 @@ def test_a_provisional_order_covers_an_early_sale_and_a_less_confident_one_does_
     assert np.quantile(paths, confidence) == pytest.approx(times * peaks.iloc[0], rel=0.12)
 
 
-@pytest.mark.parametrize(("last_day", "times"), [("10-28", 2.5), ("10-29", 1)], ids=["21 days", "22 days"])
-def test_only_a_season_of_up_to_three_weeks_can_come_in_any_month(last_day, times):
-    trend, peaks, _ = forecast("2025-03-01", "2026-03-31", lambda dates: 2.5 ** between(dates, "10-08", last_day))
-    assert firm_order(trend, 3) == pytest.approx(times * peaks.iloc[2], rel=0.12)
+@pytest.mark.parametrize(("last_day", "times"), [("10-22", 2.5), ("10-23", 1)], ids=["21 days", "22 days"])
+def test_only_a_season_of_up_to_three_weeks_can_come_early(last_day, times):
+    trend, peaks, _ = forecast("2025-03-01", "2026-08-31", lambda dates: 2.5 ** between(dates, "10-02", last_day))
+    assert firm_order(trend, 1) == pytest.approx(times * peaks.iloc[0], rel=0.12)
 
 
 def test_a_busy_weekday_that_began_after_a_sale_multiplies_it():

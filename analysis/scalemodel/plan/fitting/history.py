@@ -1,6 +1,7 @@
 """Derive a starter plan from exports of past traffic and data size."""
 
 import datetime
+import math
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -8,27 +9,31 @@ from typing import Any
 
 import numpy as np
 
-from ..._io.encoding import NotUtf8
+from ..._io.encoding import ESCAPE
 from ..._io.toml import comment, toml
-from ..._tables import plain
+from ..._tables import Table, plain
 from ..._tables.column_units import CELL_MULTIPLES
 from ...display import format_bytes
 from ...errors import InputError, prefixed
 from ...measured.files import File
 from ...measured.formats import detect
 from ...measured.tables import find
-from ...units import MB
+from ...units import days, hours
 from ..file.tables.errors import validate
-from ..file.tables.timeline import DataHistoryTable, HistoryTable, SeriesTable, Timeline, figures_of
-from ..history.history import MIN_WEEKS, History, HistorySource, TooShort, read_history
+from ..file.tables.timeline import DataHistoryTable, HistoryTable, SeriesTable, Timeline
+from ..history.history import RECENT_DAYS, History, HistorySource, read_history
 from ..history.levels import Spike
 from ..history.months import date_of, parse_times
 from ..history.notes import MAX_NAMED, cautions, left_out_load, number, source
 from ..history.readers import TIME_COLUMNS, series_in, time_column
 from ..history.units import NeedsKey, names_size
+from ..wording.text import counted
 
 MIN_STEP = 10.0
 """Seconds between the rows of a history. Closer rows are requests, or come from a load test."""
+
+MIN_STEP_WITH_LATENCIES = hours
+"""A load test can report its requests and their latency for each minute, but not for each hour."""
 
 _DATA_OPTIONS = ("copies", "unit", "sum", "dates", "decimal")
 """The options that apply to a history of the data, if one of the load is read too."""
@@ -47,48 +52,48 @@ def are_histories(paths: Sequence[Path]) -> bool:
 
 
 def is_history(path: Path) -> bool:
-    """Return whether a file is a series of past load, and not a load test or a log.
-
-    A file that can be both, such as counts of requests by time, is a history if it is long enough for a forecast.
-    """
+    """Return whether a file is a series of past load, and not a load test or a log. Its length does not matter."""
     try:
         file = File(path)
         if re.match(r"\s*\{", file.head):
             if re.search(r'"(MetricDataResults|Datapoints|pointlist|timeseries_response)"', file.head):
                 return True
-            return bool(re.search(r'"resultType"\s*:\s*"matrix"', file.head)) and _is_long(path)
+            return bool(re.search(r'"resultType"\s*:\s*"matrix"', file.head)) and _can_be_history(path)
         if detect(file) != "csv":
             return False
-        table = file.table((*TIME_COLUMNS, "value"))
+        table = _table_of(file)
         time_column_name = time_column(table)
-        column_by_role = find(table, {})
         if time_column_name is None or len(table.names) < 2:
             return False
         times = np.unique(parse_times(table.examples(time_column_name), "day first")[0])
-    except NotUtf8:
-        return True  # the reader of histories names the cause
     except InputError, OSError, IndexError:
         return False
-    if len(times) < 2 or np.median(np.diff(times)) < MIN_STEP:
+    has_latencies = "latency" in find(table, {})
+    if len(times) < 2 or np.median(np.diff(times)) < (MIN_STEP_WITH_LATENCIES if has_latencies else MIN_STEP):
         return False
-    has_request_counts = "count" in column_by_role and plain(column_by_role["count"]) in (
-        "requests",
-        "count",
-        "requestcount",
-    )
-    if "latency" in column_by_role:
-        return "count" in column_by_role and _is_long(path, column_by_role["count"])
-    return _is_long(path) if has_request_counts and "time" in column_by_role else True
+    column = _count_column(table)
+    return _can_be_history(path, column) if column else not has_latencies
 
 
-def _is_long(path: Path, column: str | None = None) -> bool:
-    """Return whether the first series of a file can be a history, whatever its unit is."""
+def _table_of(file: File) -> Table:
+    """Return the table of a file, decoded as a history is."""
+    return (file.excerpt(file.text()) if ESCAPE.search(file.head) else file).table((*TIME_COLUMNS, "value"))
+
+
+def _count_column(table: Table) -> str | None:
+    """Return the column from which the reader of load tests would take the requests."""
+    columns = find(table, {})
+    is_plain = plain(columns.get("count", "")) in ("requests", "count", "requestcount")
+    return columns.get("count") if "time" in columns and (is_plain or "latency" in columns) else None
+
+
+def _can_be_history(path: Path, column: str | None = None) -> bool:
+    """Return whether a series has calendar dates and is no counter, whatever its unit is."""
     try:
-        column = column or series_in(path)[0].names[0]
-        read_history(HistorySource(str(path), column, per=1.0))
+        source = HistorySource(str(path), column or series_in(path)[0].names[0], per=1.0, sum=True)
+        return read_history(source).step >= MIN_STEP
     except InputError, IndexError:
         return False
-    return True
 
 
 def is_data_history(path: Path) -> bool:
@@ -135,38 +140,37 @@ def _timeline_of(key: str, model: type[SeriesTable], path: Path, options: Mappin
     try:
         return Timeline.of({key: table}), f"{key} = {toml(keys if options else keys['file'])}"
     except InputError as error:
-        if isinstance(error.__cause__, NeedsKey):
-            alternative = " or -o sum=true" if error.__cause__.key == "column" else ""
-            raise InputError(f"{error} (with fit: -o {error.__cause__.key}=...{alternative})") from None
-        raise
+        if not isinstance(error.__cause__, NeedsKey):
+            raise
+        needs_column = error.__cause__.key == "column"
+        if needs_column and "column" not in options and (column := _count_column(_table_of(File(path)))):
+            return _timeline_of(key, model, path, {**options, "column": column})
+        alternative = " or -o sum=true" if needs_column else ""
+        raise InputError(f"{error} (with fit: -o {error.__cause__.key}=...{alternative})") from None
 
 
 def _load_lines(path: Path, options: Mapping[str, Any], data_lines: Sequence[str]) -> list[str]:
     """Return [workload] with a history of the load and some more lines, and the history's spikes as [events]."""
-    try:
-        timeline, line = _timeline_of("history", HistoryTable, path, options)
-    except InputError as error:
-        if isinstance(error.__cause__, TooShort) and not error.__cause__.history.of_peaks:
-            return [*_lines_without_forecast(error.__cause__.history), *data_lines]
-        raise
+    timeline, line = _timeline_of("history", HistoryTable, path, options)
+    history = timeline.history
     trend = timeline.load
-    assert trend is not None
-    figures = figures_of(trend)
-    history = trend.history
-    rate_line = f"# rate = {number(history.recent).replace(',', '_'):<11} # requests/s, mean of the last 28 days"
-    if history.in_bytes:
-        rate_line = f'# ingest = "{format_bytes(history.recent)}/s"  # mean of the last 28 days'
+    assert history is not None
+    recent_days = min(math.ceil(history.span / days), RECENT_DAYS)
+    recent_text = f"mean of the last {counted(recent_days, 'day')}"
+    rate_line = f"# rate = {number(history.recent).replace(',', '_'):<11} # requests/s, {recent_text}"
     lines = [
         "[workload]",
         line,
         *_reading_lines(history),
-        *comment(f"Estimated from {source(trend)}:"),
-        rate_line,
-        f"# peak = {figures['peak']:<11.2f} # next month's peak-to-mean ratio",
-        f"# growth = {toml(format(figures['growth'], '.0%')):<9} # per year, over the next 12 months",
+        *comment(f"Estimated from {source(trend)}:" if trend else timeline.pattern_text),
+        f'# ingest = "{format_bytes(history.recent)}/s"  # {recent_text}' if history.in_bytes else rate_line,
+        f"# peak = {timeline.figures['peak']:<11.2f} # {"next month's" if trend else 'the highest'} peak-to-mean ratio",
     ]
     if history.read_fraction is not None:
-        lines.append(f"# read_fraction = {history.read_fraction:.2f} # of the last 28 days")
+        lines.append(f"# read_fraction = {history.read_fraction:.2f} # {recent_text}")
+    if trend is None:
+        return [*lines, *data_lines]
+    lines.append(f"# growth = {toml(format(trend.growth, '.0%')):<9} # per year, over the next 12 months")
     lines += [line for note in filter(None, [*cautions(trend), left_out_load(trend)]) for line in comment(note)]
     lines += data_lines
     if spikes := list(filter(None, [trend.levels.brief_spike, *trend.levels.spikes])):
@@ -191,21 +195,6 @@ def _reading_lines(history: History) -> list[str]:
     reading = history.reading
     assert reading is not None
     return [line for text in (reading.text_with("pass -o per="), *reading.warnings) for line in comment(text)]
-
-
-def _lines_without_forecast(history: History) -> list[str]:
-    """Return [workload] with the rate and the peak of an export that is too short for a trend."""
-    rate_line = f"rate = {toml(float(f'{history.recent:.4g}'))}  # mean requests per second"
-    lines = [
-        *comment(f"A forecast needs {MIN_WEEKS} weeks of data. This export gives only today's load."),
-        *_reading_lines(history),
-        "[workload]",
-        f'ingest = "{history.recent / MB:.4g} MB/s"' if history.in_bytes else rate_line,
-        f"peak = {max(history.peaks.max() / history.recent, 1.0):.2f}  # peak-to-mean ratio",
-    ]
-    if history.read_fraction is not None:
-        lines.append(f"read_fraction = {history.read_fraction:.3f}")
-    return lines
 
 
 def _event(spike: Spike, end: datetime.date) -> str:

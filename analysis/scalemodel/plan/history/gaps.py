@@ -4,10 +4,10 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from ..._base.arrays import Floats
+from ..._base.arrays import Bools, Floats, Ints
 from ...units import days
 from .months import date_of
-from .reading import FilledSeries, Gap, ShortLastRow, ShortSeries
+from .reading import FilledSeries, Gap, MissingRows, ShortLastRow, ShortSeries
 from .sums import MAX_BRIDGED_STEPS, Values
 
 MIN_COMPLETE_SHARE = 0.8
@@ -24,7 +24,33 @@ An assumption."""
 MAX_OUTAGE = 28 * days
 """A series that ended longer ago than this counts as retired. An assumption."""
 
+MAX_MISSING_ROWS = 0.1
+"""The share of the recent rows that may be missing without a warning."""
+
 WEEK = 7 * days
+
+
+def idle_days(day: Ints, is_active: Bools, is_recent: Bools) -> tuple[Bools, float]:
+    """Return which recent days of 0 recur each week, and the share of a week that the other days have.
+
+    They recur if their weekday is 0 at least twice, and in most weeks. A whole week of 0 is an outage.
+    """
+    bounds = np.concatenate([day[:1] - 1, day[is_active], day[-1:] + 1])
+    is_zero = is_recent & ~is_active & (np.diff(bounds)[np.searchsorted(bounds, day) - 1] <= 7)
+    zeros, others = (np.bincount(day[mask] % 7, minlength=7) for mask in (is_zero, is_recent & is_active))
+    recurs = zeros > np.maximum(others, 1)
+    return is_zero & recurs[day % 7], 1 - float((zeros[recurs] / (zeros + others)[recurs]).sum()) / 7
+
+
+def missing_rows(series: Values, seconds: float) -> list[Gap]:
+    """Return the share of the last seconds that has no rows, if it matters. An export may omit the rows of 0."""
+    seconds = min(seconds, np.ptp(series.times) + series.step)
+    share = float(1 - (series.times > series.times[-1] - seconds).sum() * series.step / seconds)
+    return (
+        [MissingRows(share, round(seconds / days))]
+        if share > MAX_MISSING_ROWS and series.step <= days <= seconds
+        else []
+    )
 
 
 def short_last_row(series: Values) -> ShortLastRow | None:

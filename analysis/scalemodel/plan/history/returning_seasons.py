@@ -72,30 +72,12 @@ class ReturningSeasons:
             highest.append(self._busy_rows[is_near].max())
         return self._ahead(np.array(highest), months, future, -np.inf)
 
-    @property
-    def _sales(self) -> list[PastSeason]:
-        return [past for past in self.seasons if past.is_sale]
-
     def early_sales(self, future: Ints) -> Floats:
         """Return the `highest_days` of sales that come a week early, as Black Friday can."""
         history = self.recorded.history
-        is_sale = sum((past.lifts for past in self._sales), np.zeros(len(history.days))) > MIN_SHIFT
+        is_sale = sum((past.lifts for past in self.seasons if past.is_sale), np.zeros(len(history.days))) > MIN_SHIFT
         months = np.array([month_of(date_of(day - DAYS_PER_WEEK)) for day in history.days[is_sale]])
         return self._ahead(self._busy_rows[is_sale], months, future, -np.inf)
-
-    def undated_sales(self, future: Ints) -> Floats:
-        """Return the `highest_days` of sales that were seen once, with a row for each past month that can be repeated.
-
-        Such a sale may have been an attack or a campaign. Until it returns, any month can repeat it, like a spike.
-        """
-        months = self.ordinary.months
-        first = self.recorded.history.first_month_ahead
-        sales = np.full((len(months), len(future)), -np.inf)
-        for season, _, lifts, _ in self._sales:
-            if not season.is_repeated:
-                is_before = future < first + (season.months.start - first) % 12
-                sales[np.ix_(months == season.months.start, is_before)] = self._busy_rows[lifts > 0].max()
-        return sales
 
     def _ahead(self, values: Floats, months: Ints, future: Ints, default: float) -> Floats:
         """Return the highest of some past months' values in the calendar month of each future month."""

@@ -140,7 +140,7 @@ class DailyLoad:
         stop = self._edge(-sign, earliest, usual.stop + DAYS_PER_WEEK, stop)  # a later fall can be a shift
         return SeasonRun(start, stop)
 
-    def stands_out(self, run: SeasonRun, sign: float) -> bool:
+    def stands_out(self, run: SeasonRun, sign: float, *, from_both: bool = False) -> bool:
         """Return whether a run has days on both sides, and its busy days clearly differ from those of one side.
 
         Otherwise the typical day has only met more or fewer busy days than in other months, or a holiday.
@@ -148,7 +148,8 @@ class DailyLoad:
         month = MONTHLY_GAPS[-1]
         sides = np.array([self._busy_day(run.start - month, run.start), self._busy_day(run.stop, run.stop + month)])
         is_holiday = sign < 0 and run.stop - run.start < TYPICAL_DAY_QUANTILE * RECENT_DAYS
-        return not is_holiday and bool(np.max(sign * (self._busy_day(*run) - sides)) > MIN_SHIFT)
+        differences = sign * (self._busy_day(*run) - sides)
+        return not is_holiday and bool((differences.min() if from_both else differences.max()) > MIN_SHIFT)
 
     def lifts(self, runs: list[SeasonRun], sign: float) -> Floats:
         """Return the logarithm of the factor by which a season has moved each row. All 0 if the days do not show it.

@@ -14,7 +14,7 @@ from .levels import MIN_SHIFT, Levels
 from .season_days import DAYS_PER_WEEK, MAX_SEASON_MONTHS, DailyLoad, SeasonRun
 
 MAX_SALE_DAYS = 3 * DAYS_PER_WEEK
-"""A longer busy season is no sale. It is expected only in its own months."""
+"""A longer busy season is no sale, and is not expected to come early."""
 
 MAX_SEARCHES = 8
 """A bound on the work. Each search divides out a part of the seasons, and a few leave nothing to find."""
@@ -88,13 +88,23 @@ def _cut_candidates(levels: Levels) -> list[ShortSeason]:
     ]
 
 
+def _first_candidates(levels: Levels, load: DailyLoad) -> list[ShortSeason]:
+    """Return the first months of a history of one year, if a fall ends them, and a rise follows an ordinary week."""
+    first = int(levels.months[0])
+    return [
+        ShortSeason(range(first, fall), -change, is_repeated=False, explains_shift=True)
+        for fall, change in levels.shifts.items()
+        if change < 0 and fall - first <= MAX_SEASON_MONTHS and levels.months[-1] - first in (11, 12)
+        if (run := load.run(range(first, fall), 1)).start >= DAYS_PER_WEEK and load.stands_out(run, 1, from_both=True)
+    ]
+
+
 def _confirmed(levels: Levels) -> list[PastSeason]:
     """Return the candidates that the days show. None unless one explains a shift: the trend has the other seasons."""
-    if np.ptp(levels.months) < 12 or not levels.shifts:
-        return []
+    candidates = _candidates(levels) + _cut_candidates(levels) if np.ptp(levels.months) >= 12 and levels.shifts else []
     load = DailyLoad(levels)
     confirmed = []
-    for season in _candidates(levels) + _cut_candidates(levels):
+    for season in candidates or _first_candidates(levels, load):
         sign = np.sign(season.height)
         run = load.run(season.months, sign)
         runs = load.in_each_year(load.with_near_sales(run) if sign > 0 else run, sign)

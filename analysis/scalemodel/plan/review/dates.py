@@ -33,8 +33,8 @@ def _first_deadline(version: Version) -> datetime.date | None:
 def _dates_of_inputs(version: Version) -> dict[str, datetime.date]:
     """Return the days on which the load and the data were measured, each by the words that introduce it."""
     timeline = version.plan._timeline
-    trends = {"workload.history ends on": timeline.load, "workload.data_history ends on": timeline.data}
-    dates = {subject: trend.history.end for subject, trend in trends.items() if trend is not None}
+    histories = {"history": timeline.history, "data_history": timeline.data.history if timeline.data else None}
+    dates = {f"workload.{key} ends on": history.end for key, history in histories.items() if history is not None}
     if timeline.start is not None and version.plan.value("workload.as_of") is not None:
         dates["workload.as_of is"] = timeline.start
     return dates

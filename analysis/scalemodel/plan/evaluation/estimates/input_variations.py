@@ -37,7 +37,7 @@ def zone_variations(links: Sequence[CodeLink]) -> Iterator[Variation[Any]]:
 
 def burst_variations(timeline: Timeline) -> Iterator[Variation[Any]]:
     """Yield the guess of the daily peak, for a history whose averages hide it."""
-    history = timeline.load.history if timeline.load else None
+    history = timeline.history
     if history is not None and history.step >= days and not history.of_peaks and history.burst is None:
         key = "workload.history.burst"
         end = End[Any](f"a daily peak of {USUAL_DAILY_PEAK} times the mean", keys={key: USUAL_DAILY_PEAK})

@@ -79,7 +79,7 @@ def stated_load(tables: PlanTables, timeline: Timeline, *, has_disk: bool = Fals
     if has_default_retention and (has_disk or tables.cluster.disk is not None or table.ingest is not None):
         table = table.model_copy(update={"retention": DEFAULT_RETENTION})
         table = table if table.object_bytes else table.with_guessed_size("load")
-    table = _with_retained_objects(table, is_log=is_log)
+    table = _with_retained_objects(table, timeline, is_log=is_log)
     if timeline.stored is not None:
         table = table.model_copy(update={"retention": None})  # the data follows its own history
     return StatedLoad(table, rates, groups, has_default_retention)
@@ -136,10 +136,10 @@ def _with_all_requests(table: WorkloadTable, groups: int) -> WorkloadTable:
     return table.model_copy(update={"rate": reads + writes, "read_fraction": reads / (reads + writes)})
 
 
-def _with_retained_objects(table: WorkloadTable, *, is_log: bool) -> WorkloadTable:
+def _with_retained_objects(table: WorkloadTable, timeline: Timeline, *, is_log: bool) -> WorkloadTable:
     """Return the table with the objects that its retention keeps. The objects of a log imply a retention.
 
-    A log with a retention of less than a day is fullest after the daily peak.
+    A log with a retention of less than a day is fullest after the daily peak. A history also shows the busiest days.
     """
     if table.retention is None:
         if is_log and table.stated_objects and table.write_rate:
@@ -150,7 +150,8 @@ def _with_retained_objects(table: WorkloadTable, *, is_log: bool) -> WorkloadTab
             "workload.retention needs writes, but all requests are reads: set workload.ingest or workload.read_fraction"
         )
     is_filled_at_peak = is_log and table.retention < days
-    objects = table.write_rate * table.retention * (table.peak if is_filled_at_peak else 1)
+    multiple = table.peak if is_filled_at_peak else timeline.busiest_mean(table.retention)
+    objects = table.write_rate * table.retention * multiple
     if objects > MAX_OBJECTS:
         raise InputError(f"workload.retention must keep at most {MAX_OBJECTS:.2g} objects (got {objects:.2g})")
     return table.with_retained_objects(max(round(objects), 1))

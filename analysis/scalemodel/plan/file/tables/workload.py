@@ -154,7 +154,7 @@ class WorkloadTable(StrictTable):
     def with_history(self, timeline: Timeline) -> WorkloadTable:
         """Return the table with the figures of its history, and with its share of reads unless that is stated."""
         figures = timeline.replacing(self)
-        read_fraction = timeline.load.history.read_fraction if timeline.load else None
+        read_fraction = timeline.history.read_fraction if timeline.history else None
         if read_fraction is not None and "read_fraction" not in self.model_fields_set:
             figures["read_fraction"] = read_fraction
         return self.model_copy(update=figures)

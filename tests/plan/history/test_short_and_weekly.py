@@ -1,0 +1,223 @@
+"""A history gives today's load at any length, and its weeks count in the mean and in the retained data."""
+
+import json
+import tomllib
+
+import numpy as np
+import pandas as pd
+import pytest
+from click.testing import CliRunner
+
+from scalemodel import Plan, read_plan
+from scalemodel.cli import main
+from scalemodel.errors import InputError
+
+CLUSTER = {"cluster": {"nodes": 3, "capacity": 600}, "placement": {"replicas": 1, "scheme": "jump"}}
+DAYS = pd.date_range("2026-03-02", periods=91)
+IS_WEEKEND = DAYS.day_of_week > 4
+HOURS = pd.date_range("2026-08-03", periods=14 * 168, freq="h")
+QUIET_WEEKENDS = pd.Series(np.where(HOURS.day_of_week < 5, 30_000, 6_000), HOURS, name="messages/s")
+
+
+def steady(count, step="D", name="rps"):
+    """Return a load of 1,000 requests/s that varies by 2%."""
+    times = pd.date_range("2026-03-02", periods=count, freq=step)
+    return pd.Series(np.resize([980, 1020], count), times, name=name)
+
+
+def plan_of(history, **workload):
+    return Plan.of(workload={"history": history, **workload}, targets={"utilisation": 0.7}, **CLUSTER)
+
+
+@pytest.fixture
+def fitted(tmp_path):
+    def of_text(text, *options):
+        (tmp_path / "export").write_text(text, encoding="utf-8", newline="")
+        run = CliRunner().invoke(main, ["fit", str(tmp_path / "export"), *options])
+        if run.exit_code:
+            raise InputError(" ".join(run.stderr.split()))
+        return tomllib.loads(run.stdout)
+
+    return of_text
+
+
+@pytest.mark.parametrize(
+    ("history", "is_confirmed"),
+    [
+        (steady(28), False),
+        (steady(92), False),
+        (steady(6, "W", "mean rps"), False),
+        (steady(14, "W", "rate(hits[1w])"), False),
+        (steady(6, "W", "peak rps"), True),
+        (steady(600, "min"), True),
+        ({"file": steady(28), "burst": 1.1}, True),
+    ],
+    ids=["month", "quarter", "weekly means", "weekly rates", "weekly peaks", "minutes", "burst"],
+)
+def test_means_of_days_or_weeks_do_not_confirm_a_peak(history, is_confirmed):
+    evaluation = plan_of(history).evaluate()
+    assert evaluation.holds
+    assert bool(evaluation) == is_confirmed
+
+
+def test_a_short_history_gives_a_load_but_no_forecast():
+    plan = plan_of(steady(82) * np.linspace(0.5, 1, 82) ** (np.arange(82) < 54))
+    assert [plan.value(key) for key in ("rate", "peak", "growth")] == pytest.approx([1000, 1.02, None])
+    assert plan.workload.growth == 0
+    forecast = plan.forecast()
+    assert not forecast.applies
+    assert "only 82 days of data, and a forecast needs 12 weeks" in " ".join(str(forecast).split())
+    assert "gives no growth" in " ".join(plan.evaluate().full_text().split())
+    assert plan_of(steady(84)).forecast().applies
+
+
+def test_a_short_history_takes_a_stated_growth_and_gives_way_to_a_rate():
+    plan = plan_of(steady(48, "h"))
+    assert plan.replace(growth=0.5) == plan_of(steady(48, "h"), growth=0.5)
+    assert plan.replace(growth=0.5).evaluate().months == 6  # 1,260 / 1,020 is 1.5 to the power of 0.52
+    assert plan.replace(rate=500).workload.load.peak() == pytest.approx(510)
+
+
+def test_a_short_history_of_the_data_is_refused():
+    with pytest.raises(InputError, match=r"only 28 days of data.*workload\.data instead"):
+        plan_of(steady(92), data_history=steady(28, name="used (GB)"))
+
+
+@pytest.mark.parametrize(
+    ("header", "form", "step"),
+    [
+        ("date,requests", "%Y%m%d", "D"),
+        ("date,requests", "%F", "D"),
+        ("time,requests", "%Y%m%d%H", "h"),
+        ("time,requests", "%Y%m%d%H%M", "min"),
+        ("time,count", "%Y%m%d%H%M%S", "10s"),
+        ("time,requests", "%m/%d/%Y %I:%M\u202f%p", "12h"),
+        ("time,requests,errors", "%F %T", "min"),
+        ("time,requests,latency_ms", "%F", "D"),
+        ("Run 1\ntime,requests", "%F", "D"),
+    ],
+)
+@pytest.mark.parametrize("line_end", ["\n", "\r\r\n"])
+def test_counts_by_time_are_a_history_at_any_length(fitted, header, form, step, line_end):
+    load = steady(28, step)
+    seconds = (load.index[1] - load.index[0]).total_seconds()
+    rows = [f"{time:{form}},{rate * seconds:.0f}" + ",5" * (header.count(",") - 1) for time, rate in load.items()]
+    tables = fitted(line_end.join([header, *rows, ""]))
+    assert not tables["cluster"]
+    load = Plan.of(workload=tables["workload"], **CLUSTER).workload.load
+    assert (load.mean(), load.peak()) == pytest.approx((1000, 1020))
+
+
+@pytest.mark.parametrize("start", [1_772_445_600, 2_001_010_100], ids=["2026", "2033"])
+def test_times_since_1970_keep_their_meaning(fitted, start):
+    each_second = fitted("time,requests\n" + "".join(f"{start + row},{990 + row % 2 * 20}\n" for row in range(120)))
+    assert each_second["workload"]["rate"] == 1000
+    assert each_second["cluster"]["capacity_is_lower_bound"]
+    hourly = fitted("time,requests\n" + "".join(f"{start + 3600 * row},3600000\n" for row in range(48)))
+    assert Plan.of(workload=hourly["workload"], **CLUSTER).workload.load.mean() == 1000
+
+
+def test_digits_that_spell_dates_are_no_seconds_in_a_load_test(fitted):
+    with pytest.raises(InputError, match="is a date"):
+        fitted("time,latency_ms\n" + "".join(f"202603021015{row // 5:02},7\n" for row in range(300)))
+
+
+def test_a_daily_counter_does_not_confirm_a_peak_as_a_load_test(fitted):
+    values = [[1_772_445_600 + 86_400 * day, str(86_400_000 * day)] for day in range(28)]
+    data = {"resultType": "matrix", "result": [{"metric": {"__name__": "hits_total"}, "values": values}]}
+    with pytest.raises(InputError, match="averages of a day or more"):
+        fitted(json.dumps({"status": "success", "data": data}))
+
+
+def test_a_timestamp_beside_the_dates_is_no_series(fitted):
+    rows = "".join(f"{time:%F},{time.timestamp():.0f},{rate}\n" for time, rate in steady(28).items())
+    assert plan_of(fitted(f"date,UnixTimeStamp,rps\n{rows}")["workload"]["history"]).value("rate") == 1000
+
+
+@pytest.mark.parametrize(
+    ("form", "step", "end"),
+    [("%m/%d/%Y", "MS", "2026-06-30"), ("%d/%m/%Y", "MS", "2026-06-30"), ("%m/%d/%Y %H:%M", "6h", "2026-01-03")],
+)
+def test_only_the_firsts_of_months_are_months(fitted, form, step, end):
+    times = pd.date_range("2026-01-01", f"{end} 23:00", freq=step)
+    history = fitted("date,rps\n" + "".join(f"{time:{form}},900\n" for time in times))["workload"]["history"]
+    assert str(plan_of(history)._timeline.start) == end
+
+
+@pytest.mark.parametrize(
+    ("is_zero", "share"),
+    [
+        (IS_WEEKEND, 5 / 7),
+        (DAYS.day_of_week != 2, 1 / 7),
+        (IS_WEEKEND & (DAYS != "2026-05-16"), 21 / 28),
+        (IS_WEEKEND | ((DAYS > "2026-05-12") & (DAYS < "2026-05-22")), 5 / 7),
+        ((DAYS > "2026-05-08") & (DAYS < "2026-05-29"), 1),
+        (DAYS.isin(pd.to_datetime(["2026-05-12", "2026-05-19"])), 1),
+        (DAYS > "2026-05-25", 1),
+    ],
+    ids=["weekends", "batch", "one busy Saturday", "weekends and outage", "outage", "two Tuesdays", "the end"],
+)
+def test_only_zeros_that_recur_each_week_count_in_the_mean(is_zero, share):
+    load = plan_of(pd.Series(1000.0 * ~is_zero, DAYS, name="rps")).workload.load
+    assert load.mean() == pytest.approx(1000 * share, rel=0.01)
+    assert load.peak() == pytest.approx(1000, rel=0.01)
+
+
+def test_zeros_count_in_the_length_but_not_in_the_peaks_or_the_orders():
+    load = steady(182)
+    is_weekend = load.index.day_of_week > 4
+    zeros, absent = (plan_of(history) for history in (load * ~is_weekend, load[~is_weekend]))
+    with_zeros, without = (plan.forecast().to_frame() for plan in (zeros, absent))
+    assert with_zeros["peak_p95"].tolist() == pytest.approx(without["peak_p95"].tolist())
+    assert zeros._timeline.load.paths(zeros._timeline.history.first_month_ahead, 1).mean.mean() == pytest.approx(
+        714, rel=0.02
+    )
+    assert plan_of((load * ~is_weekend)[:84]).forecast().applies
+    assert not zeros._timeline.readings[0].warnings
+    assert "no rows for 29% of its last 28 days" in absent._timeline.readings[0].warnings[0]
+
+
+def kafka(load, retention):
+    workload = load if isinstance(load, dict) else {"history": load}
+    return Plan.of(
+        system="msk",
+        workload=workload | {"retention": retention * 3600, "object_bytes": 900},
+        cluster={"nodes": 6, "zones": 3, "machine": "kafka.m7g.2xlarge", "disk": "3.8 TB"},
+        targets={"disk": 0.8},
+    )
+
+
+def retained(plan):
+    return plan.workload.popularity.n
+
+
+@pytest.mark.parametrize("hours", [24, 36, 72, 168, 240, 672])
+@pytest.mark.parametrize(
+    "load",
+    [QUIET_WEEKENDS, QUIET_WEEKENDS * (HOURS.day_of_week < 5), pd.Series(1000 + 40 * HOURS.hour, HOURS, name="rps")],
+    ids=["quiet weekends", "idle weekends", "equal days"],
+)
+def test_retained_data_is_the_largest_sum_over_a_retention(load, hours):
+    assert retained(kafka(load, hours)) == pytest.approx(3600 * load.rolling(hours).sum().max(), rel=1e-6)
+
+
+def test_quiet_weekends_fill_the_disks_on_friday():
+    checks = kafka(QUIET_WEEKENDS, 72).evaluate().checks.to_frame()
+    assert checks.query("target == 'disk'")["value"].max() == pytest.approx(30_000 * 72 * 3600 * 900 / 2 / 3.8e12)
+
+
+def test_other_retentions_daily_peaks_and_stated_rates_keep_their_rule():
+    mean = QUIET_WEEKENDS.mean()
+    assert retained(kafka(QUIET_WEEKENDS, 12)) == pytest.approx(30_000 * 12 * 3600, rel=0.01)
+    assert retained(kafka(QUIET_WEEKENDS, 30 * 24)) == pytest.approx(mean * 30 * 86_400)
+    daily_peaks = QUIET_WEEKENDS.resample("D").max().rename("peak messages/s")
+    assert retained(kafka(daily_peaks, 72)) == retained(kafka({"rate": mean}, 72)) == pytest.approx(mean * 72 * 3600)
+
+
+def test_an_override_keeps_the_busiest_days_and_its_file_warns_of_their_loss(tmp_path):
+    plan = kafka(QUIET_WEEKENDS, 72)
+    doubled = plan.replace(rate=2 * plan.value("rate")).replace(nodes=9)
+    assert retained(doubled) == pytest.approx(2 * retained(plan))
+    with pytest.warns(UserWarning, match="retains less data"):
+        doubled.to_toml(tmp_path / "plan.toml")
+    assert retained(read_plan(tmp_path / "plan.toml")) == pytest.approx(2 * QUIET_WEEKENDS.mean() * 72 * 3600)
