@@ -56,7 +56,7 @@ def test_errors_are_those_below_the_capacity(rates, share):
     fitted = fit_plan(log)
     assert errors(log) == pytest.approx(share, abs=0.003)
     assert fitted.planned_capacity.estimate.value == pytest.approx(10 * (1 - share), rel=0.05)
-    assert "in the overload" in fitted.to_toml()
+    assert "above the capacity" in fitted.to_toml()
 
 
 def test_the_timeouts_of_a_draining_queue_belong_to_the_overload():

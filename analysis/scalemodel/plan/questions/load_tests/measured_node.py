@@ -399,7 +399,7 @@ class FittedNode(Shown):
         lines = [*comment(f"from {self.load.counted}"), *(line for note in notes for line in comment(note))]
         if (overload := self.load._overload) and overload.failures:
             share = format_share(overload.failures / overload.requests)
-            lines += comment(f"in the overload, {share} of the requests failed; risks.errors leaves them out")
+            lines += comment(f"above the capacity, {share} of the requests failed; risks.errors leaves them out")
         lines += self._run_lines()
         lines += [line for text in self._missed_steps() for line in comment(text)]
         for side, sample in self.samples.items():
