@@ -111,6 +111,11 @@ def test_a_history_is_read_in_each_encoding(saved, text, encoding):
     assert "history = " in CliRunner().invoke(main, ["fit", str(path)]).stdout
 
 
+def test_a_remark_in_windows_1252_leaves_the_rest_in_utf_8(saved):
+    content = "machine,vcpu,memory,€/hour,remark\na,2,8,0.5,".encode() + "März\n".encode("cp1252")
+    assert price(saved(content)) == pytest.approx(4383)
+
+
 def test_bytes_that_windows_1252_lacks_block_nothing_in_a_remark(saved):
     assert price(saved(b"machine,vcpu,memory,price,remark\na,2,8,500,\x81\x8d\n")) == 500
 

@@ -1,7 +1,7 @@
 r"""Decodes users' files.
 
-A file that is read whole is in UTF-8, in the UTF-16 that a byte-order mark declares, or in Windows-1252.
-A stream cannot wait for its last byte to choose, so it keeps a byte that is not UTF-8 as an escape, such as ``\xe9``.
+Text is in UTF-8, or in the UTF-16 that a byte-order mark declares. In a file that is read whole, any other byte is
+Windows-1252. A stream keeps it as an escape, such as ``\xe9``, so that different keys stay different.
 Its reader calls `check_decoded` on the numbers, dates and headers that it interprets.
 """
 
@@ -11,7 +11,6 @@ from collections.abc import Iterable
 from typing import Any
 
 from webencodings import IncrementalDecoder
-lazy from bs4 import UnicodeDammit
 
 from .._base.check import quoted
 from ..errors import InputError
@@ -22,6 +21,7 @@ ESCAPE = re.compile(r"\\x[89a-f][0-9a-f]")
 SAVE_AS_UTF8 = 'save the file as UTF-8 (in Excel, as "CSV UTF-8")'
 
 _ESCAPE_FOR_STRINGS = "scalemodel.escape_for_strings"
+_AS_WINDOWS_1252 = "scalemodel.as_windows_1252"
 
 
 class NotUtf8(InputError):
@@ -33,7 +33,12 @@ def _escape_for_strings(error: UnicodeError) -> tuple[str, int]:
     return str(escapes).replace("\\", "\\\\"), end
 
 
+def _as_windows_1252(error: Any) -> tuple[str, int]:
+    return error.object[error.start : error.end].decode("cp1252", "replace"), error.end
+
+
 codecs.register_error(_ESCAPE_FOR_STRINGS, _escape_for_strings)
+codecs.register_error(_AS_WINDOWS_1252, _as_windows_1252)
 
 
 def decoder(*, has_strings: bool = False) -> Any:
@@ -48,8 +53,8 @@ def decoder(*, has_strings: bool = False) -> Any:
 
 
 def decode_whole(content: bytes) -> str:
-    """Return the text of a whole file. Latin-1 takes the five bytes that Windows-1252 lacks, so nothing is guessed."""
-    return UnicodeDammit(content or "", user_encodings=["utf-8", "windows-1252", "latin-1"]).unicode_markup or ""  # type: ignore[arg-type]
+    """Return the text of a whole file. An edit can leave it partly in UTF-8 and partly in Windows-1252."""
+    return str(IncrementalDecoder("utf-8", _AS_WINDOWS_1252).decode(content, final=True))
 
 
 def check_decoded(texts: Iterable[str]) -> None:
