@@ -161,3 +161,8 @@ def test_times_that_do_not_rise_together_keep_the_longest(log, longest, next_tim
 def test_slow_requests_with_two_decimals_are_no_gzip_ratio(log):
     assert log(["1.25", "2.50", "1.75"]).low == pytest.approx([1.25, 2.5, 1.75])
     assert np.isinf(log(["1.25", "2.50", "-"]).high).all()
+
+
+@pytest.mark.parametrize("hit", ["0.000 -", "0.000 - HIT"])
+def test_cache_hits_keep_their_time_beside_connections_of_0_seconds(log, hit):
+    assert log([hit, hit, "0.034 0.000", hit, "0.051 0.000"]).low.tolist() == [0, 0, 0.034, 0, 0.051]

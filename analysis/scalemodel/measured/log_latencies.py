@@ -68,10 +68,12 @@ def _times_by_line(examples: list[str], constants: list[str]) -> list[list[str]]
 
 
 def _constants(examples: list[str]) -> list[str]:
-    """Return the numbers that every line has, such as a version. The only times of a very fast server can be equal."""
+    """Return the numbers that every line has, such as a version. A line's only time is none, if others vary."""
     lines = set(map(frozenset, _times_by_line(examples, [])))
     shared = frozenset.intersection(*lines) if len(examples) > 1 else frozenset()
-    return sorted(text for text in shared if len(lines) > 1 or (len(shared) == 1 and float(text) >= 1))
+    if len(lines) > 1:
+        return sorted(text for text in shared if frozenset([text]) not in lines)
+    return [text for text in shared if len(shared) == 1 and float(text) >= 1]  # a very fast server's times can be equal
 
 
 def _has_inner_times(examples: list[str], constants: list[str]) -> bool:
