@@ -31,6 +31,13 @@ def plan_with(tmp_path):
         ("On Demand", "$0.30 hourly", 0.3, 0.3),
         ("Reserved price", "$0.20 hourly", 0.2, 0.2),
         ("price_per_hour,reserved", "0.3,4", 0.3, 0.3),
+        ("price_per_hour,Reserved 1yr", f"0.3,{0.2 * HOURS:.1f}", 0.2, 0.3),
+        ("price_per_hour,Reserved 1yr", f"0.3,{0.2 * HOURS / 12:.1f}", 0.2, 0.3),
+        ("On Demand,Reserved", "$0.30 hourly,0.2", 0.2, 0.3),
+        ("On Demand,Reserved", "$0.30 hourly,$0.18 - $0.22", 0.3, 0.3),
+        ("On Demand,Reserved", "$0.30 hourly,$0.0000 hourly", 0.3, 0.3),
+        ("On Demand ($/h),Reserved", "0.3,4", 0.3, 0.3),
+        ("On Demand ($/h),Reserved 3 years", "0.3,4500", 0.3, 0.3),
     ],
 )
 def test_pricing_chooses_the_column(plan_with, headers, cells, reserved, on_demand):

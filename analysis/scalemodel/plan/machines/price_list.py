@@ -5,6 +5,7 @@ import io
 import math
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from decimal import Decimal
 from functools import cache, lru_cache
@@ -20,7 +21,7 @@ from ..._tables import Table
 from ..._tables.numbers import SIGNS, SignEvidence, normalised, plain_number
 from ..._tables.text import read_whole
 from ...errors import InputError, prefixed
-from ...units import GiB, years
+from ...units import GiB, hours, years
 from ..quantity import quantity
 
 BUILT_IN_LIST = Path(__file__).parent / "machines.csv"
@@ -41,6 +42,9 @@ COLUMNS = {
 REQUIRED_COLUMNS = ("machine", "vcpu", "memory", "price")
 
 MAX_BYTES = 2**28
+
+MIN_RESERVED_SHARE = 0.1
+"""No reservation costs less than this share of the price on demand. An assumption."""
 
 MIN_YEARLY_PRICE = 50
 """A lower price with decimals and without a period is probably per hour or month."""
@@ -235,7 +239,6 @@ def _is_on_demand_header(header: str) -> bool:
 
 def _machine(name: str, cells: Mapping[str, PriceCell]) -> Machine:
     price = cells["price"]
-    has_reserved = "reserved" in cells and re.search(r"\d", cells["reserved"].text)  # not "unavailable"
     has_disk = "disk" in cells and re.search(r"\d", cells["disk"].text)  # not "EBS only"
     return Machine(
         name,
@@ -243,9 +246,18 @@ def _machine(name: str, cells: Mapping[str, PriceCell]) -> Machine:
         memory=cells["memory"].size(),
         disk=(cells["disk"].size() or None) if has_disk else None,
         price=price.yearly_price(),
-        reserved=cells["reserved"].yearly_price(header_period(price.header)) if has_reserved else None,
+        reserved=_reserved_price(cells["reserved"], price.yearly_price()) if "reserved" in cells else None,
         is_on_demand=_is_on_demand_header(price.header),
     )
+
+
+def _reserved_price(cell: PriceCell, on_demand: float) -> float | None:
+    """Return the yearly price of a reservation; None for a word, a count or 0. Only one period gives a discount."""
+    for period in (hours, years / 12, years):
+        with suppress(InputError):
+            if MIN_RESERVED_SHARE * on_demand < (price := cell.yearly_price(period)) <= on_demand:
+                return price
+    return None
 
 
 @cache
