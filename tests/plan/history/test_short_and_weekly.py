@@ -129,6 +129,23 @@ def test_a_daily_counter_does_not_confirm_a_peak_as_a_load_test(fitted):
         fitted(json.dumps({"status": "success", "data": data}))
 
 
+def matrix(*series):
+    """Return a response of Prometheus, given the labels, the step and the values of each series."""
+    result = [
+        {"metric": labels, "values": [[1_772_445_600 + step * row, str(value)] for row, value in enumerate(values)]}
+        for labels, step, values in series
+    ]
+    return json.dumps({"status": "success", "data": {"resultType": "matrix", "result": result}})
+
+
+def test_a_daily_histogram_gives_its_latencies(fitted):
+    buckets = [
+        ({"__name__": "duration_seconds_bucket", "le": limit}, 86_400, 86_400 * rate * np.arange(14))
+        for limit, rate in {"0.01": 50, "0.1": 99, "1": 100, "+Inf": 100}.items()
+    ]
+    assert fitted(matrix(*buckets))["latency"]["read"]["p50"] == "10 ms"
+
+
 def test_a_timestamp_beside_the_dates_is_no_series(fitted):
     rows = "".join(f"{time:%F},{time.timestamp():.0f},{rate}\n" for time, rate in steady(28).items())
     assert plan_of(fitted(f"date,UnixTimeStamp,rps\n{rows}")["workload"]["history"]).value("rate") == 1000

@@ -114,7 +114,7 @@ class FittedNode(Shown):
         measured = self.load.measured
         if not measured.ok.any():
             raise InputError(f"the test shows no capacity ({self.load.counted}): fix the errors, and run it again")
-        if measured.step >= days and not measured._runs:
+        if measured.step >= days and not measured._runs and not self.load._has_latency.any():
             raise InputError("the rows are averages of a day or more, which hide the peak: export hourly rows")
 
     @cached_property
@@ -214,6 +214,8 @@ class FittedNode(Shown):
         raised = f", times {excess:.3g} because a peak can be at most {MAX_LOAD_MULTIPLE:,}" if excess > 1 else ""
         yield FittedValue("workload.rate", load.rate.times(excess), f"mean requests per second{raised}")
         period = f", in the busiest {format_time(load._spike_seconds)}" if load.peak and load._spike_seconds else ""
+        if load.measured.step >= days and not load.measured._runs:
+            period = " of whole days; the busiest hour is higher, so raise it if you replace the lower bound"
         peak = _exact(MAX_LOAD_MULTIPLE) if excess > 1 else peak
         yield FittedValue("workload.peak", peak, f"peak-to-mean ratio{period}", MULTIPLE.plain[1])
         if load.read_fraction is not None:
