@@ -20,7 +20,7 @@ lazy from ..measured.files import File
 lazy from ..measured.traces import has_traces
 lazy from ..plan import fit_plan, fit_system
 lazy from ..plan.file.tables.amounts import argument
-lazy from ..plan.fitting.history import are_histories, history_plan
+lazy from ..plan.fitting.history import are_meant_as_histories, history_plan
 lazy from ..plan.monitoring.cpu_queries import fit_store_cpu
 lazy from ..workload import Trace
 
@@ -106,9 +106,8 @@ def fit(
     options = dict(map(option_value, more)) | {name: value for name, value in readings.items() if value is not None}
     if own_names := sorted(options.keys() & {"format", "path", "paths"}):
         raise InputError(f"-o cannot set {own_names[0]}: pass the files as arguments, and their format as --format")
-    if kind == "history" or (
-        kind == "auto" and "latency" not in options and ("column" in options or are_histories(paths))
-    ):
+    describes_test = bool(reads or keys) or (nodes, operations) != (1, 1)
+    if kind == "history" or (kind == "auto" and are_meant_as_histories(paths, options, describes_test=describes_test)):
         echo(history_plan(paths, options), nl=False)
         return
     with Stage("Reading"):

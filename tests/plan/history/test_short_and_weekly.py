@@ -146,6 +146,44 @@ def test_a_daily_histogram_gives_its_latencies(fitted):
     assert fitted(matrix(*buckets))["latency"]["read"]["p50"] == "10 ms"
 
 
+def counts(header, count, step, groups=("",)):
+    """Return a table of 100 requests/s, which its groups share."""
+    times = pd.date_range("2026-03-16", periods=count, freq=f"{step}s")
+    return f"{header}\n" + "".join(f"{time},{group}{100 * step // len(groups)}\n" for time in times for group in groups)
+
+
+@pytest.mark.parametrize("step", [60, 86_400])
+@pytest.mark.parametrize(
+    "export",
+    [
+        lambda step: counts("time,RequestCount", 28, step),
+        lambda step: counts("time,endpoint,request_count", 28, step, ("/a,", "/b,")),
+        lambda step: matrix(*(({"instance": name}, step, [49, 51] * 14) for name in "ab")),
+    ],
+    ids=["RequestCount", "groups", "Prometheus"],
+)
+def test_short_counts_need_no_option(fitted, export, step):
+    assert plan_of(fitted(export(step))["workload"]["history"]).value("rate") == pytest.approx(100)
+
+
+def test_a_forecast_does_not_guess_that_groups_add_up(fitted):
+    with pytest.raises(InputError, match="-o sum=true"):
+        fitted(counts("time,endpoint,requests", 84, 86_400, ("/a,", "all,")))
+
+
+@pytest.mark.parametrize(
+    ("options", "capacity"),
+    [(["--nodes", "4"], 25), (["--operations", "2"], 200), (["-o", "count=requests"], 100), (["--unit", "ms"], 100)],
+)
+def test_the_options_of_a_load_test_choose_its_reader(fitted, options, capacity):
+    tables = fitted(counts("time,requests", 30, 60), *options)
+    assert tables["cluster"]["capacity"] == pytest.approx(capacity, rel=0.02)
+
+
+def test_a_long_history_stays_one_beside_the_nodes(fitted):
+    assert "history" in fitted(counts("time,requests", 84, 86_400), "--nodes", "4")["workload"]
+
+
 def test_a_timestamp_beside_the_dates_is_no_series(fitted):
     rows = "".join(f"{time:%F},{time.timestamp():.0f},{rate}\n" for time, rate in steady(28).items())
     assert plan_of(fitted(f"date,UnixTimeStamp,rps\n{rows}")["workload"]["history"]).value("rate") == 1000

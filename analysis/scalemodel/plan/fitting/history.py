@@ -4,6 +4,7 @@ import datetime
 import math
 import re
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -12,16 +13,16 @@ import numpy as np
 from ..._io.encoding import ESCAPE
 from ..._io.toml import comment, toml
 from ..._tables import Table, plain
-from ..._tables.column_units import CELL_MULTIPLES
+from ..._tables.column_units import CELL_MULTIPLES, LATENCY_UNITS
 from ...display import format_bytes
 from ...errors import InputError, prefixed
 from ...measured.files import File
-from ...measured.formats import detect
-from ...measured.tables import find
+from ...measured.formats import detect, read
+from ...measured.tables import COLUMN_NAMES_BY_ROLE, find
 from ...units import days, hours
 from ..file.tables.errors import validate
 from ..file.tables.timeline import DataHistoryTable, HistoryTable, SeriesTable, Timeline
-from ..history.history import RECENT_DAYS, History, HistorySource, read_history
+from ..history.history import MIN_WEEKS, RECENT_DAYS, History, HistorySource, read_history
 from ..history.levels import Spike
 from ..history.months import date_of, parse_times
 from ..history.notes import MAX_NAMED, cautions, left_out_load, number, source
@@ -44,6 +45,15 @@ _CLUSTER_TEMPLATE_LINES = (
     "# nodes = 9          # current node count",
     "# capacity = 14_000  # operations/s per node",
 )
+
+
+def are_meant_as_histories(paths: Sequence[Path], options: Mapping[str, Any], *, describes_test: bool) -> bool:
+    """Return whether `fit` reads files as histories. Where both readers can, the options decide."""
+    if options.keys() & COLUMN_NAMES_BY_ROLE.keys() or options.get("unit") in LATENCY_UNITS:
+        return False
+    if "column" in options:
+        return True
+    return are_histories(paths) and not (describes_test and "sum" in keys_as_load_test(paths[0]))
 
 
 def are_histories(paths: Sequence[Path]) -> bool:
@@ -85,6 +95,18 @@ def _count_column(table: Table) -> str | None:
     columns = find(table, {})
     is_plain = plain(columns.get("count", "")) in ("requests", "count", "requestcount")
     return columns.get("count") if "time" in columns and (is_plain or "latency" in columns) else None
+
+
+def keys_as_load_test(path: Path) -> dict[str, Any]:
+    """Return the keys with which a history is read as a load test would be. Only a short one has its groups added."""
+    keys: dict[str, Any] = {}
+    with suppress(InputError):
+        file = File(path)
+        if column := detect(file) == "csv" and _count_column(_table_of(file)):
+            keys["column"] = column
+        if (column or '"matrix"' in file.head) and np.ptp((test := read(path)).time) + test.step < MIN_WEEKS * 7 * days:
+            keys |= {"sum": True, "per": f"{test.step if column else 1:.0f} s"}
+    return keys
 
 
 def _can_be_history(path: Path, column: str | None = None) -> bool:
@@ -143,8 +165,10 @@ def _timeline_of(key: str, model: type[SeriesTable], path: Path, options: Mappin
         if not isinstance(error.__cause__, NeedsKey):
             raise
         needs_column = error.__cause__.key == "column"
-        if needs_column and "column" not in options and (column := _count_column(_table_of(File(path)))):
-            return _timeline_of(key, model, path, {**options, "column": column})
+        implied = keys_as_load_test(path)
+        for name in ("column", "sum") if needs_column else (error.__cause__.key,):
+            if name in implied and name not in options:
+                return _timeline_of(key, model, path, {**options, name: implied[name]})
         alternative = " or -o sum=true" if needs_column else ""
         raise InputError(f"{error} (with fit: -o {error.__cause__.key}=...{alternative})") from None
 
