@@ -40,6 +40,8 @@ class QueueRules:
         How often the leader of a partition or queue fails or restarts.
     rate_ratio : float
         For the copy in one region, the rate of all clusters over its own.
+    busiest_ratio : float
+        The highest mean rate over a retention of a day or more, over the mean rate.
     """
 
     queue: VendorQueue
@@ -49,6 +51,7 @@ class QueueRules:
     retained_ratio: float = 1.0
     failovers_per_year: float = FAILOVERS_PER_YEAR
     rate_ratio: float = 1.0
+    busiest_ratio: float = 1.0
 
     def __post_init__(self) -> None:
         if isinstance(self.queue, Brokers) and self.queue.nodes < self.fewest:
@@ -95,7 +98,7 @@ class QueueRules:
 
     def retention_use(self, mean: float) -> dict[str, float]:
         """Return the used share of the retention limits at a mean rate. The clusters share messages and partitions."""
-        return self._smallest_cluster.kept(mean / self.clusters)
+        return self._smallest_cluster.kept(self.busiest_ratio * mean / self.clusters)
 
     def used(self, rate: float, mean: float, lost: Sequence[Level]) -> Mapping[str, float]:
         """Return the utilisation of all limits except disk space, at a rate and a mean rate.

@@ -276,3 +276,33 @@ def test_an_override_keeps_the_busiest_days_and_its_file_warns_of_their_loss(tmp
     with pytest.warns(UserWarning, match="retains less data"):
         doubled.to_toml(tmp_path / "plan.toml")
     assert retained(read_plan(tmp_path / "plan.toml")) == pytest.approx(2 * QUIET_WEEKENDS.mean() * 72 * 3600)
+
+
+def pipeline(load, times=1):
+    """Return a system that writes each request to a queue and to a store. Both retain it for three days."""
+    calls = ["events", "table.write"]
+    retention = {"nodes": 6, "zones": 3, "retention": "72 h", "disk": "4.2 TB"}
+    return Plan.of(
+        workload=load,
+        requests={"click": {"service": "web", "calls": calls, "rate": times * QUIET_WEEKENDS.mean()}},
+        services={name: {"nodes": 6, "capacity": 50_000, "latency": "1 ms"} for name in ("web", "reader")},
+        queues={"events": {"system": "kafka", "partitions": 48, "message": 900, "consumer": "reader", **retention}},
+        stores={"table": {"system": "cassandra", "capacity": 50_000, "object_bytes": 900, **retention}},
+        targets={"disk": 0.8},
+    )
+
+
+def disks(plan):
+    return plan.evaluate().checks.to_frame().query("target == 'disk'")["value"].tolist()
+
+
+def test_the_queues_and_stores_of_a_system_retain_the_busiest_days(tmp_path):
+    plan = pipeline({"history": QUIET_WEEKENDS})
+    busiest = disks(pipeline({}, 30_000 / QUIET_WEEKENDS.mean()))
+    assert len(busiest) == 2
+    assert disks(plan) == pytest.approx(busiest, rel=1e-4)
+    stated = plan.replace(growth=0).replace(**{"reader.nodes": 9})
+    assert disks(stated) == pytest.approx(busiest, rel=1e-4)
+    with pytest.warns(UserWarning, match="retains less data"):
+        stated.to_toml(tmp_path / "plan.toml")
+    assert disks(read_plan(tmp_path / "plan.toml")) == pytest.approx(disks(pipeline({})), rel=1e-4)

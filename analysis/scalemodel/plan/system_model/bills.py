@@ -63,7 +63,7 @@ class PricedQueue(QueueRules):
         assert isinstance(queue, Brokers)
         if queue.retention is None:
             return None
-        rate *= peak if queue.retention < days else 1
+        rate *= peak if queue.retention < days else self.busiest_ratio
         has_segments = not is_express_broker(self.node.machine.name if self.node.machine else "")
         return max(round(rate * queue.retention + has_segments * queue.expired_bytes(rate) / queue.message), 1)
 

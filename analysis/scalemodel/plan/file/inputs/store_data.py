@@ -1,15 +1,17 @@
 """The ingest and the retention of a store in a system, whose requests come from the calls to it."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Container, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
 from ....display import format_bytes
 from ....errors import InputError
 from ....services.components import System
+from ....services.queue_rules import QueueRules
 from ....stores import store_of
+from ....stores.queues import Brokers
 from ....workload import Workload
-from ...system_model.store_component import StoreRules, loads_of
+from ...system_model.store_component import StoreRules, loads_of, with_workload
 from ...wording.note import Note, as_notes
 from ..tables.values import KEY_PLACEHOLDER, Throughput
 from .data_size import MAX_SIZE_RATIO
@@ -59,6 +61,22 @@ def with_retained_calls(workload: Workload, load: Mapping[str, float]) -> Worklo
         return workload
     own_writes = workload.load.mean() * (1 - workload.read_fraction)
     return replace(workload, popularity=workload.popularity.grown(writes / own_writes))
+
+
+def with_busiest_days(system: System, multiple_of: Callable[[float], float], left_out: Container[str]) -> System:
+    """Return a system whose queues and stores retain more, by a function of the seconds of their retention."""
+    parts = {}
+    for name, part in system.parts.items():
+        rules = part.rules
+        if isinstance(rules, QueueRules) and isinstance(rules.queue, Brokers):
+            if (multiple := multiple_of(rules.queue.retention or 0.0)) != 1:
+                parts[name] = replace(part, rules=replace(rules, busiest_ratio=multiple * rules.busiest_ratio))
+        elif isinstance(rules, StoreRules) and name not in left_out:
+            workload = rules.workload
+            multiple = multiple_of(workload.retention or 0.0)
+            if multiple != 1 and workload._is_size_from_retention and workload.popularity is not None:
+                parts[name] = with_workload(part, popularity=workload.popularity.grown(multiple))
+    return replace(system, parts={**system.parts, **parts}) if parts else system
 
 
 def store_data_notes(system: System, stores: Mapping[str, Any]) -> Iterator[Note]:
