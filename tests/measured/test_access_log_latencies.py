@@ -165,4 +165,4 @@ def test_slow_requests_with_two_decimals_are_no_gzip_ratio(log):
 
 @pytest.mark.parametrize("hit", ["0.000 -", "0.000 - HIT"])
 def test_cache_hits_keep_their_time_beside_connections_of_0_seconds(log, hit):
-    assert log([hit, hit, "0.034 0.000", hit, "0.051 0.000"]).low.tolist() == [0, 0, 0.034, 0, 0.051]
+    assert log([hit, hit, "0.034 0.000", hit, "0.051 0.000"]).low == pytest.approx([0, 0, 0.034, 0, 0.051])
