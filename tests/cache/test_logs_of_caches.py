@@ -91,6 +91,9 @@ def test_the_curve_of_a_log_equals_a_plain_replay_at_every_size(seed, tmp_path, 
     monkeypatch.setattr(served, "MIN_BATCH_ROWS", 1 + 10 * seed)
     monkeypatch.setattr(formats, "BLOCK_RECORDS", 60)
     log = random_log(seed)
+    rows = log.assign(size=1).to_numpy().tolist()  # a TTL beside a read takes a replay at each size
+    assert miss_ratio_curve(log, sizes=[2, 9, 20]).misses.tolist() == [server_misses(n, rows) for n in (2, 9, 20)]
+    log["ttl"] *= log["op"] != "get"
     log.to_parquet(tmp_path / "log.parquet")
     by_objects = [miss_ratio_curve(log), read_lru_curve(tmp_path / "log.parquet", part=60)]
     for curves, table in ((by_objects, log.assign(size=1)), ([miss_ratio_curve(log, by="bytes")], log)):
@@ -112,15 +115,16 @@ ALWAYS_MISSING = {
 
 
 @pytest.mark.parametrize("pattern", ALWAYS_MISSING.values(), ids=ALWAYS_MISSING)
-def test_other_commands_make_no_hits_unless_the_answer_warns(tmp_path, pattern):
+def test_other_commands_make_no_hits(tmp_path, pattern):
     commands = [command.format(f"page:{page}") for page in range(20) for command in pattern]
     path = monitor_log(tmp_path / "a.txt", commands)
     table = saved(tmp_path / "a.csv", "op,key\n" + "".join(",".join(line.split()[:2]) + "\n" for line in commands))
     reads = sum(command.startswith("GET") for command in commands)
     assert counts_of(path) == counts_of(table) == ("reads", reads, reads)
     assert "100% of reads are for keys that are new, deleted or expired" in mrc_text(path, "--miss=50%")
-    with pytest.warns(UserWarning, match="counts every request"):
-        assert simulate(Trace.read(path), "lru", 50).hits
+    for policy in ("lru", "sieve"):
+        replay = simulate(Trace.read(path), policy, 50)
+        assert (replay.requests, replay.misses, replay.compulsory_misses) == (reads, reads, reads)
     plan = Plan.of(workload={"rate": 100, "trace": str(path)}, cluster={"nodes": 3, "capacity": 1000})
     if reads == 20:
         (warning,) = plan.evaluate().to_dict()["warnings"]
@@ -209,7 +213,8 @@ def test_a_warm_up_leaves_out_the_reads_among_its_rows():
         ("get set get delete get", ("reads", 3, 2)),
         ("get add get delete get", ("reads", 3, 2)),
         ("get SET get invalidate get", ("reads", 3, 2)),
-        ("GET POST GET DELETE GET", ("requests", 5, 3)),
+        ("GET POST GET DELETE GET", ("requests", 5, 4)),
+        ("GET PUT GET DELETE GET", ("reads", 3, 2)),
         ("read write read write read", ("requests", 5, 1)),
         ("search add search", ("requests", 3, 1)),
         ("set set del", ("requests", 3, 1)),
@@ -328,7 +333,7 @@ def test_one_resized_object_hardly_moves_a_size():
         assert resized.size_for(miss_ratio) == pytest.approx(curve.size_for(miss_ratio), rel=0.01)
 
 
-@pytest.mark.parametrize(("command", "warnings"), [("GET a", [0, 0]), ("DEL a", [0, 1]), ("PTTL a", [1, 1])])
+@pytest.mark.parametrize(("command", "warnings"), [("DEL a", [0, 0]), ("PTTL a", [0, 0]), ("FLUSHDB", [1, 1])])
 def test_a_plan_warns_of_the_commands_that_it_does_not_replay(tmp_path, command, warnings):
     path = monitor_log(tmp_path / "a.txt", ["GET a", command] * 50)
     cluster = Plan.of(
@@ -341,9 +346,9 @@ def test_a_plan_warns_of_the_commands_that_it_does_not_replay(tmp_path, command,
         'hits = { trace = "a.txt", objects = 1 }\n',
     )
     texts = (" ".join(str(plan.evaluate()).split()) for plan in (cluster, read_plan(system)))
-    assert [text.count("a.txt is the log of a cache") for text in texts] == warnings
+    assert [text.count("The replay of a.txt ignores") for text in texts] == warnings
     fields = (" ".join(plan.evaluate().to_dict()["warnings"]) for plan in (cluster, read_plan(system)))
-    assert [text.count("a.txt is the log of a cache") for text in fields] == warnings
+    assert [text.count("The replay of a.txt ignores") for text in fields] == warnings
 
 
 def test_a_streamed_curve_ignores_a_write_column_that_has_no_booleans(tmp_path):

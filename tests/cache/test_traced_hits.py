@@ -56,13 +56,13 @@ def test_hits_are_those_of_a_plain_replay(strategy):
         log = random_log(seed)
         recording, trace = log.recording, log.recording.trace
         read_fraction = (recording.read_fraction, 0.3, 0.9)[seed % 3]
-        writes = _write_mask(trace, recording.read_fraction, read_fraction)
+        writes = _write_mask(trace.writes, recording.read_fraction, read_fraction)
         for size in {1, 2, 7, trace.objects // 2 + 1, max(trace.objects - 1, 1), trace.objects, 10**6}:
             hit_keys = plain_replay(trace.ids, writes, size, strategy)
             result = replayed_hits(log, size, read_fraction=read_fraction, writes=strategy)
             assert result.hit_ratio == pytest.approx(len(hit_keys) / np.count_nonzero(~writes), rel=1e-12, abs=0)
             if strategy in FRESH_STRATEGIES:
-                hits = _lru_hits(recording, read_fraction, STRATEGIES[strategy].drops_entry).at(size)
+                hits = _lru_hits(recording, read_fraction, STRATEGIES[strategy].operation).at(size)
                 assert hits.tolist() == np.bincount(recording.groups[2][hit_keys], minlength=len(hits)).tolist()
 
 
@@ -79,7 +79,7 @@ def test_groups_have_the_bits_of_a_replay_with_an_unreached_ttl(strategy, growth
 
 def test_one_pass_serves_all_sizes_and_months_with_two_bytes_per_read(monkeypatch):
     log = random_log(4)
-    table = _lru_hits(log.recording, 1.0, False)
+    table = _lru_hits(log.recording, 1.0, STRATEGIES["write-through"].operation)
     assert table.hit_groups.nbytes + table.hit_counts.nbytes == 2 * (1500 - log.n) + 4 * (log.n + 1)
     monkeypatch.delattr(traced_hits, "_write_mask")
     hit_ratios = [replayed_hits(log.grown(growth), 20).hit_ratio for growth in (1, 2, 4)]

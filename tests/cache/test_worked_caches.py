@@ -213,7 +213,7 @@ def test_adaptsize_chooses_the_best_scale_of_its_model():
 @pytest.mark.parametrize("read_fraction", [0.3, 0.9])
 def test_a_trace_is_converted_to_another_share_of_reads(read_fraction):
     trace = Trace(np.zeros(20_000, int), writes=np.arange(20_000) % 4 == 0)
-    assert _write_mask(trace, 0.75, read_fraction).mean() == pytest.approx(1 - read_fraction, abs=0.01)
+    assert _write_mask(trace.writes, 0.75, read_fraction).mean() == pytest.approx(1 - read_fraction, abs=0.01)
 
 
 @pytest.mark.parametrize(("mean", "expected"), [(0.35, [0.4, 0.2]), (0.85, [0.9, 0.7])])

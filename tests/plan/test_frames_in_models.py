@@ -139,8 +139,7 @@ def test_a_saved_series_of_durations_is_a_load_test(tmp_path):
 def test_a_frame_of_requests_has_the_columns_of_its_file(tmp_path):
     frame = LOG.assign(bytes=100, op=["GET", "SET"] * 4, time=pd.date_range("2026-01-01", periods=8, tz="CET"))
     frame.to_csv(tmp_path / "log.csv")
-    with pytest.warns(UserWarning, match="counts every request"):
-        trace = cache.simulate(frame, "lru", 2).trace
+    trace = cache.simulate(frame, "lru", 2).trace
     pd.testing.assert_frame_equal(trace.to_frame(), workload.Trace.read(tmp_path / "log.csv").to_frame())
     assert (trace.footprint_bytes, trace.writes.sum(), trace.duration) == (400, 4, 7 * 86_400)
 

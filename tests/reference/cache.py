@@ -679,15 +679,22 @@ def freshness(strategy, capacity, ids, writes, times, sizes, ttl, flush_after):
 def server_misses(capacity, rows):
     """Count the reads that miss in an LRU server. A row has a time, a command, a key, its size, and a TTL or None.
 
-    A miss is filled at once. A key's expiry is that of the log, whether or not this cache has evicted the key.
+    A miss is filled at once. A key's expiry is that of the log, whether or not this cache has evicted the key,
+    unless the read that fills it has a TTL. That TTL also applies to later stores without one.
     """
-    held, expiry, last_ttl, misses = {}, {}, {}, 0
+    held, expiry, last_ttl, read_ttl, misses = {}, {}, {}, {}, 0
     for time, command, key, size, ttl in rows:
         for expired_key in [other for other, end in expiry.items() if end <= time]:
             del expiry[expired_key]
             held.pop(expired_key, None)
         is_read = command in ("get", "getex", "getdel")
         misses += is_read and key not in held
+        if command == "get" and ttl:
+            last_ttl[key] = read_ttl[key] = ttl
+            if key not in held:
+                expiry.pop(key, None)
+        if command in ("set", "add"):
+            ttl = ttl or read_ttl.get(key)
         if command in ("del", "getdel"):
             held.pop(key, None)
             expiry.pop(key, None)

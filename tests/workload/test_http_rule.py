@@ -1,4 +1,4 @@
-"""An HTTP log means the same in every format: only a GET or a HEAD can hit, and a 5xx is never stored."""
+"""An HTTP log means the same in every format: only a GET or a HEAD can hit, and only with a cacheable status."""
 
 import json
 from collections import OrderedDict
@@ -97,7 +97,7 @@ def test_a_post_in_a_later_file_makes_the_log_one_of_http(tmp_path):
     assert simulate(Trace.read(tmp_path), "lru", 5).hit.tolist() == [0, 0, 0, 1]
 
 
-@pytest.mark.parametrize("operations", [("GET", "PUT"), ("GET", "GET"), ("read", "write")])
+@pytest.mark.parametrize("operations", [("PUT", "GET"), ("GET", "GET"), ("read", "write")])
 def test_other_logs_keep_their_hits_and_sizes(tmp_path, operations):
     lines = [f"user:1,{operation},{size}" for operation, size in zip(operations, (10**6, 2), strict=True)]
     trace = Trace.read(saved(tmp_path, ["key,op,size", *lines], "log.csv"))
@@ -128,7 +128,75 @@ def test_the_short_answers_of_an_api_keep_their_size_beside_a_download(tmp_path)
 
 def test_a_status_that_no_standard_defines_is_read(tmp_path):
     lines = [access_line("/a", 9, status, second=second) for second, status in enumerate([200, 666, 499, 599])]
-    assert simulate(Trace.read(saved(tmp_path, lines)), "lru", 5).hit.tolist() == [0, 1, 1, 0]
+    assert simulate(Trace.read(saved(tmp_path, lines)), "lru", 5).hit.tolist() == [0, 0, 0, 0]
+
+
+@pytest.mark.parametrize("status", [101, 302, 400, 401, 403, 429, 499, 500, 503])
+def test_a_rejected_request_never_hits(tmp_path, status):
+    responses = [(f"/p{row % 20}", 9) if row % 5 else (f"/private{row % 25}", 9, status) for row in range(1000)]
+    path = saved(tmp_path, [access_line(*response) for response in responses])
+    assert miss_ratio_curve(Trace.read(path)).misses[-1] == read_lru_curve(path).misses[-1] == 200 + 16
+    assert miss_ratio_curve(Trace.read(path, count="requests")).misses[-1] == 5 + 16
+
+
+def test_the_cacheable_statuses_hit(tmp_path):
+    statuses = [200, 200, 203, 204, 206, 300, 301, 304, 308, 404, 405, 410, 414]
+    assert (
+        simulate(Trace.read(saved(tmp_path, [access_line("/a", 9, code) for code in statuses])), "lru", 1).misses == 1
+    )
+
+
+@pytest.mark.parametrize(
+    ("key", "operations", "is_http"),
+    [
+        ("user:1", "GET HGET SET GET CONNECT", False),
+        ("user:1", "read read post", False),
+        ("user:1", "SELECT UPDATE CONNECT", False),
+        ("user:1", "GET PUT DELETE", False),
+        ("user:1", "GET POST PURGE PROPFIND", True),
+        ("/p/1", "GET GET DELETE", True),
+        ("/p/1", r"GET GET GET POST PURGE PROPFIND \x16\x03 t3 -", True),
+        ("shop.example/p/1", "GET GET POST t3", True),
+        ("https://shop.example/p/1", "GET GET GET SET", False),
+        ("/p/1", "get get get put", False),
+        ("/p/1", "read read post", False),
+    ],
+)
+def test_the_keys_and_the_operations_decide_what_an_http_log_is(tmp_path, key, operations, is_http):
+    log = pd.DataFrame({"key": key, "op": operations.split()})
+    log.to_csv(tmp_path / "log.csv", index=False)
+    origins = (
+        Trace(log).origin,
+        Trace.read(tmp_path / "log.csv").origin,
+        read_lru_curve(tmp_path / "log.csv")._limits.origin,
+    )
+    assert [origin.is_http for origin in origins] == [is_http] * 3
+
+
+@pytest.mark.parametrize(("count", "misses"), [("auto", 6), ("reads", 3), ("requests", 6)])
+@pytest.mark.parametrize("method", ["DELETE", "PURGE"])
+def test_a_delete_removes_its_key_and_a_post_takes_no_space(tmp_path, method, count, misses):
+    methods = ["GET", "HEAD", "POST", "GET", method, "GET", method, "GET"]
+    path = saved(tmp_path, [access_line("/cart" if name == "POST" else "/a", 9, method=name) for name in methods])
+    size = 2 if count == "requests" else 1
+    trace = Trace.read(path, count=count)
+    curves = miss_ratio_curve(trace), read_lru_curve(path, count=count, part=2)
+    assert [curve.at(size) * curve.requests for curve in curves] == pytest.approx([misses] * 2)
+    assert [simulate(trace, policy, size).misses for policy in ("lru", "fifo")] == [misses] * 2
+
+
+@pytest.mark.parametrize("ttl", [0, 6000])
+def test_samples_have_the_deletes_and_the_ttls(tmp_path, ttl):
+    rows = mixed(60_000, 12_000).replace({"PUT": "POST" if ttl else "DELETE", "POST": "GET" if ttl else "DELETE"})
+    path, roles = written(rows.assign(ttl=ttl), "parquet", tmp_path)
+    expected = simulate(Trace.read(path, **roles), "lru", 12_000).miss_ratio
+    assert expected > misses_by_hand(rows, 12_000) / len(rows) + 0.05
+    curves = (
+        miss_ratio_curve(path, "minisim", sizes=[12_000], rate=0.1, read_options=roles),
+        read_lru_curve(path, rate=0.1, **roles),
+    )
+    for curve in curves:
+        assert (curve.requests, curve.at(12_000)) == (len(rows), pytest.approx(expected, abs=0.02))
 
 
 def test_a_304_that_logs_its_headers_has_the_size_of_its_object(tmp_path):

@@ -72,6 +72,24 @@ def test_a_field_behind_varying_user_agents_is_refused(tmp_path, site):
     assert counts(saved(tmp_path, with_sites(["a/1 (b)", "c/2 (d)"])), key=[14, 7]) == (12, 6)
 
 
+@pytest.mark.parametrize("key", ["16", "7,16"])
+def test_a_later_word_of_a_user_agent_is_no_field(tmp_path, key):
+    agents = ["Mozilla/5.0 (X11; Linux x86_64) Gecko/20 Firefox/9", "Mozilla/5.0 (Windows NT 10.0; Win64; x64) Edge/1"]
+    with pytest.raises(InputError, match="field 16 moves"):
+        Trace.read(saved(tmp_path, with_sites(agents)), key=key)
+
+
+@pytest.mark.parametrize("request_text", ["-", "", r"\x16\x03\x01", "GET /a b HTTP/1.1", "GET /"])
+@pytest.mark.parametrize("row", [0, 7])
+def test_a_malformed_request_is_left_out_and_counted(tmp_path, request_text, row):
+    lines = [f'{START + second} 192.0.2.7 "GET /p/{second % 4} HTTP/1.1" 200 900' for second in range(20)]
+    lines[row] = f'{START + row} 192.0.2.7 "{request_text}" 400 0'
+    path = saved(tmp_path, lines)
+    with pytest.warns(UserWarning, match="malformed HTTP request are left out: 1 in requests.log"):
+        assert counts(path, key=4, status=6, time=1) == (19, 4)
+    assert counts(path, key=2) == (20, 1)
+
+
 @pytest.mark.parametrize("items", [("{a|b}", "{a|b c}"), ("10.0.0.1", "10.0.0.1, 10.0.0.2"), ('ua="a"', 'ua="a b"')])
 def test_a_field_behind_other_items_of_several_words_is_refused(tmp_path, items):
     lines = [f"{START + row} {item} GET /p x" for row, item in enumerate(items)]

@@ -173,7 +173,7 @@ def test_every_table_takes_every_role(tmp_path, suffix):
     assert trace.ids.tolist() == [0, 1, 2, 2]
     assert (trace.times - trace.times[0]).tolist() == [0, 86_397, 86_398, 86_400]
     assert (trace.sizes.tolist(), trace.writes.tolist()) == ([30, 20, 10, 10], [False, True, True, False])
-    assert trace.ttls.tolist() == [np.inf, 60, 30, 30]
+    assert trace.ttls.tolist() == [np.inf, 60, 30, np.inf]
 
 
 def test_a_name_can_have_a_comma_or_a_dot(tmp_path):

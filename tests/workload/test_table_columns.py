@@ -43,6 +43,8 @@ SPELLINGS = [
     ("time", "Timestamp (ms)", DATES),
     ("time", "datetime", DATES.dt.strftime("%d.%m.%Y %H:%M:%S")),
     ("ttl", "ttl_seconds", TTLS),
+    ("ttl", "ttl", TTLS.astype(str) + "s"),
+    ("ttl", "ttl_ms", (TTLS / 60).astype(str) + " min"),
     ("ttl", "ttl_ms", TTLS * 1000),
     ("ttl", "TTL (ms)", (TTLS * 1000).where(TTLS > 0)),
     ("ttl", "ttlInMinutes", TTLS / 60),
@@ -92,11 +94,12 @@ UNUSABLE_TTLS = {
     "only days": LOG.drop(columns="time").assign(date="2026-03-14"),
     "such as '-1'": LOG.drop(columns="ttl").assign(ttl_seconds=-1),
     "such as 'soon'": LOG.assign(ttl="soon"),
-    "operation that sets one": LOG.assign(ttl=15 * (OPERATIONS == "get")),
+    "operation that sets one": LOG.assign(ttl=15 * (OPERATIONS == "pttl")),
+    "unknown unit": LOG.assign(ttl="PT15S"),
 }
 
 
-@pytest.mark.parametrize("reason", ["only days", "such as '-1'", "such as 'soon'"])
+@pytest.mark.parametrize("reason", ["such as '-1'", "such as 'soon'"])
 def test_values_that_are_no_times_or_no_ttls_draw_one_warning(reason, tmp_path):
     for route in routes_of(UNUSABLE_TTLS[reason], tmp_path):
         with pytest.warns(UserWarning, match=reason) as warnings:
@@ -104,17 +107,22 @@ def test_values_that_are_no_times_or_no_ttls_draw_one_warning(reason, tmp_path):
         assert len(warnings) == 1
 
 
+def test_days_are_enough_for_ttls_of_days():
+    log = pd.DataFrame({"date": ["2026-03-01", "2026-03-02", "2026-03-09"], "op": ["set", "get", "get"], "key": "a"})
+    assert simulate(log.assign(ttl=["7 days", "", ""]), "lru", 1).hit.tolist() == [0, 1, 0]
+
+
 def test_serial_dates_of_a_spreadsheet_let_keys_expire(tmp_path):
     for route in routes_of(LOG.assign(time=46_000 + SECONDS / 86_400), tmp_path):
         assert route().misses.tolist() == misses_in_a_server(LOG)
 
 
-@pytest.mark.parametrize("reason", ["no times", "operation that sets one"])
+@pytest.mark.parametrize("reason", ["no times", "only days", "operation that sets one", "unknown unit"])
 def test_ttls_that_cannot_be_applied_are_refused(reason, tmp_path):
     for route in routes_of(UNUSABLE_TTLS[reason], tmp_path):
-        with pytest.raises(InputError, match="the log has TTLs"):
+        with pytest.raises(InputError, match=r"the log has TTLs|is not a TTL"):
             route()
-    with pytest.raises(InputError, match="the log has TTLs"):
+    with pytest.raises(InputError, match=r"the log has TTLs|is not a TTL"):
         compare_curves(UNUSABLE_TTLS[reason], ["lru", "lru"], sizes=[1, 8]).sizes_for(0.5)
 
 

@@ -4,6 +4,7 @@ import bz2
 import gzip
 import io
 import lzma
+import pickle
 
 import libcachesim_peer as peer
 import numpy as np
@@ -347,6 +348,13 @@ def test_pandas_columns_are_accepted():
 
 
 # --- describing and making --------------------------------------------------------------------------------------------
+
+
+def test_the_ids_of_a_trace_are_read_only():
+    trace = Trace([5, 6, 5])
+    for copy in (trace, trace.take([0, 2]), pickle.loads(pickle.dumps(trace, protocol=4))):
+        with pytest.raises(ValueError, match="read-only"):
+            copy.ids[0] = 99
 
 
 def test_describe_reports_trace_statistics():

@@ -118,7 +118,8 @@ def model_error(
     >>> model_error(irm_trace(Zipf(1000, 0.9), 50_000), [100]).mean_absolute_error < 0.02
     True
     """
-    trace = as_trace(trace)
+    log = as_trace(trace)
+    trace = log if log._counted is None else log.take(log._counted)
     if sizes is None:
         grid = np.geomspace(max(1, trace.objects / 1000), max(1, trace.objects / 2), 12)
         sizes = np.unique(grid.astype(int)).tolist()
@@ -132,7 +133,7 @@ def model_error(
         model = che(popularity, size, policy, **options)
         hits = np.repeat(model.hits, model.counts.astype(np.int64))
         model_ratio = 1 - float(repeat_shares @ hits)
-        trace_ratio = simulate(trace, policy, size, seed=seed, **options).miss_ratio
+        trace_ratio = simulate(log, policy, size, seed=seed, **options).miss_ratio
         shuffled_ratio = simulate(shuffled_trace, policy, size, seed=seed, **options).miss_ratio
         rows.append((trace_ratio, shuffled_ratio, model_ratio))
     simulated, shuffled, modelled = np.array(rows).T

@@ -11,12 +11,11 @@ from .._base.arrays import Bools, Ints
 from .._base.threads import in_threads
 from ..errors import InputError
 from ..workload import Trace
-from ..workload.operations import STORES
 from ._kernels import stack
 from .curve import GRID_POINTS, MissRatioCurve
 from .policies import PolicyLike, find_policy, find_policy_among
 from .replay import By, simulate, smallest_object, warmup_length
-from .served import distances_of, has_logged_ttl, keeps_logged_ttls, lru_hits
+from .served import distances_of, follows_sizes, keeps_logged_ttls, logged_rows, replay_lru
 
 MIN_REQUESTS_FOR_THREADS = 2**19
 """A shorter trace is replayed within milliseconds."""
@@ -55,7 +54,7 @@ def curve_of_requests(
         curve_sizes, misses = _lru_misses_at(trace, by, sizes, lru_steps)
         return make_curve(curve_sizes, misses / requests, misses=misses, steps=sizes is None)
     curve_sizes = default_sizes(trace, policy, by, options) if sizes is None else sizes
-    misses_at = partial(_replayed_misses, trace, policy, by, options | {"seed": seed}, slice(warmup, None))
+    misses_at = partial(_replayed_misses, trace, policy, by, options | {"seed": seed})
     misses = _misses_at_each(misses_at, curve_sizes, trace.requests, policy)
     return make_curve(curve_sizes, misses / requests, misses=misses, _misses_at=misses_at if sizes is None else None)
 
@@ -71,7 +70,7 @@ def curve_of_reads(
     warmup: float = 0,
     **options: Any,
 ) -> MissRatioCurve:
-    """Return the curve of a cache's log. In an estimate, a deleted or expired copy misses, but keeps its space."""
+    """Return the curve of a log that has `served_reads`."""
     distances = distances_of(trace, by, expires=keeps_logged_ttls(options.get("ttl")))
     is_counted = reads.copy()
     is_counted[: warmup_length(warmup, trace.requests)] = False
@@ -82,7 +81,8 @@ def curve_of_reads(
     curve_sizes = default_sizes(trace, policy, by, options) if sizes is None else sizes
     policy_name = find_policy(policy)[0].name
     is_plain_lru = policy_name == "lru" and not options
-    has_stack = is_plain_lru and (by == "objects" or curve_sizes[0] >= trace._largest_sizes.max())
+    is_exact = is_plain_lru and (by == "objects" or curve_sizes[0] >= trace._largest_sizes.max())
+    has_stack = is_exact and not trace._rows.has_fill_ttls and (follows_sizes(trace) or _keeps_sizes(trace, by))
     misses_at = None
     if has_stack:
         hit_distances = np.sort(distances.compress(can_hit))
@@ -90,29 +90,24 @@ def curve_of_reads(
             steps = np.sort(np.append(curve_sizes, hit_distances[hit_distances > curve_sizes[0]]), kind="stable")
             curve_sizes = steps[np.diff(steps, prepend=-1) > 0]
         misses = read_count - np.searchsorted(hit_distances, curve_sizes, "right")
-    elif is_plain_lru:
-        misses = read_count - np.array([lru_hits(trace, size)[is_counted].sum() for size in curve_sizes.tolist()])
     else:
-        # A store is a use only if it creates its key. Most policies would promote a key at its fill.
-        assert trace.operations is not None
-        is_use = reads | ((trace.operations & STORES > 0) & (distances_of(trace, by) == 0))
-        other_ttls = None if trace.ttls is None else np.where(has_logged_ttl(trace)[trace.ids], np.inf, trace.ttls)
-        uses = trace._with_columns(operations=None, ttls=other_ttls).take(is_use)
-        misses_at = partial(
-            _replayed_misses, uses, policy, by, options | {"seed": seed}, can_hit[is_use], certain_misses=certain_misses
-        )
+        options |= {"seed": seed, "warmup": int(is_counted.argmax())}
+        if keeps_logged_ttls(options.get("ttl")) and trace._rows.ttls is not None:
+            options.pop("renew", None)  # or each replay would warn
+        lru_misses_at = partial(_lru_read_misses, trace, by, is_counted)
+        misses_at = lru_misses_at if is_plain_lru else partial(_replayed_misses, trace, policy, by, options)
         misses = _misses_at_each(misses_at, curve_sizes, trace.requests, policy)
     return MissRatioCurve(
         sizes=curve_sizes,
         miss_ratios=misses / read_count,
         policy=policy_name,
-        method="exact" if has_stack else "estimated",
+        method="exact" if is_exact else "estimated",
         by=by,
         requests=read_count,
         compulsory=certain_misses / read_count,
         misses=misses,
         steps=has_stack and sizes is None,
-        count="reads",
+        count="requests" if reads.all() else "reads",
         _misses_at=misses_at if sizes is None else None,
     )
 
@@ -129,12 +124,14 @@ def _misses_at_each(misses_at: Callable[[int], int], sizes: Ints, requests: int,
     return np.array(in_threads(misses_at, sizes.tolist()) if is_long else [*map(misses_at, sizes.tolist())])
 
 
-def _replayed_misses(
-    trace: Trace, policy: PolicyLike, by: By, options: dict[str, Any], counted: Any, size: int, certain_misses: int = 0
-) -> int:
-    """Return the misses among the `counted` rows, which are a slice or a mask."""
-    hit = simulate(trace, policy, size, by, **options).hit[counted]
-    return certain_misses + len(hit) - int(np.count_nonzero(hit))
+def _replayed_misses(trace: Trace, policy: PolicyLike, by: By, options: dict[str, Any], size: int) -> int:
+    return simulate(trace, policy, size, by, **options).misses
+
+
+def _lru_read_misses(trace: Trace, by: By, is_counted: Bools, size: int) -> int:
+    """Return the misses of LRU at any size. `simulate` would refuse one below the smallest object."""
+    replay = replay_lru(logged_rows(trace, by), trace.objects, size, resizes=follows_sizes(trace))
+    return int(np.count_nonzero(is_counted & (replay.hit == 0)))
 
 
 def default_sizes(trace: Trace, policy: PolicyLike, by: By, options: dict[str, Any]) -> Ints:

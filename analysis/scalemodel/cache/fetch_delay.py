@@ -98,12 +98,15 @@ def delayed_hits(result: CacheResult, fetch_time: float) -> DelayedHits:
     if trace.times is None:
         raise InputError("delayed_hits needs a trace with timestamps")
     fetch_time = _check.duration(fetch_time, "fetch_time", may_be_zero=False)
-    outcomes = np.empty(trace.requests, np.uint8)
+    rows = slice(None) if trace._counted is None else trace._counted
+    hit = result.hit[rows]
+    warmup = len(hit) - result.requests
+    outcomes = np.empty(len(hit), np.uint8)
     rounding = fetch_time - just_under(fetch_time, trace.times)
     total_wait = copies.delayed(
-        trace.ids, trace.times, fetch_time, rounding, trace.objects, result.warmup, result.hit, outcomes
+        trace.ids[rows], trace.times[rows], fetch_time, rounding, trace.objects, warmup, hit, outcomes
     )
-    fetches, hits, delayed = (int(count) for count in np.bincount(outcomes[result.warmup :], minlength=3))
+    fetches, hits, delayed = (int(count) for count in np.bincount(outcomes[warmup:], minlength=3))
     mean_wait = (total_wait + fetches * fetch_time) / result.requests
     return DelayedHits(
         requests=result.requests,

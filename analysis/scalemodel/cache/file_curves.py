@@ -17,16 +17,16 @@ from ..workload import Trace
 from ..workload.columns import Columns
 from ..workload.file_set import FileSet, file_set
 from ..workload.formats import STANDARD_INPUT
-from ..workload.operations import COUNTS, FOREIGN
-from ..workload.responses import MUST_MISS, SHOWS_HTTP, Uncacheable
+from ..workload.operations import COUNTS, FOREIGN, PASSES
+from ..workload.responses import HAS_STATUS, Uncacheable, http_operations
 from ..workload.roles import ROLES
 from ..workload.trace import as_replayed, rows_of
 from .admission import as_admission
 from .curve import GRID_POINTS, MissRatioCurve, with_limits
 from .file_sampler import SampleDesign, SampledFiles, read_samples
-from .loaded_curves import CurveSettings, LoadedCurves, check_logged_ttls, require_sizes
+from .loaded_curves import CurveSettings, LoadedCurves, require_sizes
 from .policies import PolicyLike, find_policy, policy_with
-from .replay import By, cache_sizes, warmup_length
+from .replay import By, cache_sizes, check_logged_ttls, warmup_length
 from .replay_limits import first_reads
 from .sample_limits import MIN_RELIABLE_KEYS, ObjectSizes, few_keys_text, warn_of_large_objects
 from .sampled_curves import (
@@ -39,7 +39,7 @@ from .sampled_curves import (
     sampling_at,
 )
 from .sampled_files import with_files_note
-from .served import distances_of, keeps_logged_ttls, logged_rows
+from .served import distances_of, keeps_logged_ttls, logged_rows, served_reads
 from .uncacheable import with_uncacheable
 
 REPLAY_OPTIONS = ("admission", "ttl", "renew", "warmup", "window")
@@ -134,7 +134,7 @@ class FileCurves:
         )
         trace = self.trace
         ignored = frozenset() if trace.operations is None else trace._ignored
-        curve = with_limits(curve, ignored, round(first_read_count))
+        curve = with_limits(curve, ignored, first_read_count)
         share_after_warmup = samples.counted / (self.requests - self.uncacheable.requests)
         curve = with_uncacheable(curve, self.uncacheable, share_after_warmup)
         return with_files_note(curve, self.files_note, trace.origin)
@@ -171,23 +171,27 @@ class FileCurves:
         return resolvable_sizes(grid, footprint / self.objects, rate)
 
     @cached_property
-    def _certain_misses(self) -> tuple[float, float]:
+    def _certain_misses(self) -> tuple[float, int | None]:
         """The estimated misses of a cache of any size, and those of them that are `ReplayLimits.first_reads`."""
         samples = self.samples
         by = self.settings.by
         misses = 0
         first_read_count = 0
+        ttl = self.settings.options.get("ttl")
+        is_served = samples.counts_reads or any(served_reads(trace, ttl) is not None for trace in samples.traces)
         for trace, warmup in zip(samples.traces, samples.warmups, strict=True):
-            if not samples.counts_reads:
-                misses += trace.objects - 1 - int(trace.ids[:warmup].max(initial=-1))
+            if not is_served or trace.operations is None:
+                new_objects = trace.objects - 1 - int(trace.ids[:warmup].max(initial=-1))
+                first_read_count += new_objects
+                misses += new_objects
                 continue
             rows = logged_rows(trace, by)
-            distances = distances_of(trace, by, expires=keeps_logged_ttls(self.settings.options.get("ttl")))
+            distances = distances_of(trace, by, expires=keeps_logged_ttls(ttl))
             misses += int(np.count_nonzero(((distances == 0) & (rows.operations & COUNTS > 0))[warmup:]))
             first_rows = first_reads(rows, distances_of(trace, by), np.zeros(trace.objects, np.bool_))
             first_read_count += int(np.count_nonzero(first_rows >= warmup))
         sampled_share = samples.share * len(samples.traces)
-        return misses / sampled_share, first_read_count / sampled_share
+        return misses / sampled_share, round(first_read_count / sampled_share) if is_served else None
 
 
 def curves_of_files(
@@ -204,6 +208,7 @@ def curves_of_files(
         with_spans=bool(settings.options.get("warmup")),
         check=partial(_require_sizes, settings.by),
     )
+    check_ttls = partial(check_logged_ttls, ttl=settings.options.get("ttl"), renew=bool(settings.options.get("renew")))
     is_pipe = not files.paths[0].is_file() and (files.paths[0].exists() or files.paths[0] is STANDARD_INPUT)
     if is_pipe:
         _check.warn(f"the whole trace is loaded into memory, because {files.paths[0]} is no file: save it to one first")
@@ -218,11 +223,11 @@ def curves_of_files(
             _check.warn(f"the whole trace is loaded into memory for the exact curve, because {reason}")
         else:
             assert curves is not None
-            check_logged_ttls(curves.trace, settings.options)
+            check_ttls(curves.trace)
             return curves
     with Stage("Reading"):
         trace = Trace.read(files, **read_options)
-    check_logged_ttls(trace, settings.options)
+    check_ttls(trace)
     return LoadedCurves(trace, settings, may_sample=is_pipe)
 
 
@@ -263,15 +268,13 @@ def _gathered_samples(
     parts: list[list[Columns]] = [[] for _ in range(sample_count)]
     warmups = np.zeros(sample_count, np.int64)
     uncacheable = files.uncacheable()
+    is_http = files.is_http
     for block in files:
         indices = np.minimum(design.indices(block.keys), sample_count).astype(np.int64)  # the last is for no sample
-        if files.shows_http:
-            indices[block.responses & MUST_MISS > 0] = sample_count
+        if is_http:
+            indices[http_operations(block.responses) % PASSES == 0] = sample_count
         warmups += np.bincount(indices[: warmup.rows_of(block)], minlength=sample_count + 1)[:-1]
-        if files.shows_http:
-            block = block._replace(responses=block.responses | SHOWS_HTTP)
-        elif not files.origin.is_http:
-            block = block._replace(responses=None)
+        block = block._replace(responses=block.responses | HAS_STATUS if is_http else None)  # as the whole log is
         block = block._replace(operations=block.operations % FOREIGN if is_cache_log else None, spans=None)
         block = block._replace(times=None, sizes=None, responses=None) if keys_only else block
         for sample_parts, rows in zip(parts, rows_by_sample(indices, sample_count + 1)[:-1], strict=True):

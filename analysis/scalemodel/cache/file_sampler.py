@@ -29,7 +29,7 @@ from ..workload.fills import EXAMINED_REQUESTS, has_cache_commands, has_fills
 from ..workload.merged_files import MergedFiles
 from ..workload.operations import COUNTS, FOREIGN, GET, STORES
 from ..workload.origin import Origin
-from ..workload.responses import SHOWS_HTTP, Uncacheable, is_http_log
+from ..workload.responses import KIND_COUNT, Uncacheable, count_kinds, is_http_log
 from ..workload.streaming import until_settled
 from .sampled_curves import Sampling
 from .size_sketch import SizeSketch
@@ -76,23 +76,23 @@ class SampleDesign(NamedTuple):
 class TraceTotals:
     """What all requests of some files show, and their samples may not."""
 
-    operation_counts: Ints = field(default_factory=lambda: np.zeros(2 * FOREIGN, np.int64))
+    operation_counts: Ints = field(default_factory=lambda: np.zeros(256, np.int64))
     sizes: SizeSketch = field(default_factory=SizeSketch)
-    responses: Uncacheable = field(default_factory=Uncacheable)
+    kind_counts: Ints = field(default_factory=lambda: np.zeros(KIND_COUNT, np.int64))
 
     def count(self, requests: Columns) -> None:
         """Take the requests of a run."""
         if requests.operations is not None:
             self.operation_counts += np.bincount(requests.operations, minlength=len(self.operation_counts))
         if requests.responses is not None:
-            self.responses.add(requests.responses)
+            self.kind_counts += count_kinds(requests.responses)
         if requests.sizes is not None:
             self.sizes.add(requests.keys, requests.sizes)
 
     def add(self, other: TraceTotals) -> None:
         """Take the totals of another file."""
         self.operation_counts += other.operation_counts
-        self.responses.counts += other.responses.counts
+        self.kind_counts += other.kind_counts
         self.sizes.add(other.sizes.hashes, other.sizes.sizes)
 
     @property
@@ -177,24 +177,21 @@ class SampledFiles:
     @property
     def origin(self) -> Origin:
         """How the first file was read, once the requests are being yielded."""
-        kinds = self.totals.responses.kinds
-        return self.merged.origin._replace(is_http=bool(len(kinds)) and is_http_log(kinds, self.merged.origin))
+        return self.merged.origin._replace(is_http=self.is_http)
 
     @property
-    def shows_http(self) -> bool:
-        """Whether some request has a status or a method of HTTP, which a sample may lack."""
-        return bool((self.totals.responses.kinds & SHOWS_HTTP).any())
+    def is_http(self) -> bool:
+        """Whether the whole trace is an HTTP log, which a sample may not show."""
+        return is_http_log(self.totals.kind_counts)
 
     def uncacheable(self) -> Uncacheable:
         """Return the requests of the whole trace that cannot hit."""
-        uncacheable = self.totals.responses if self.shows_http else Uncacheable()
-        uncacheable.check_some_can_hit()
-        return uncacheable
+        return Uncacheable.of_log(self.totals.kind_counts) if self.is_http else Uncacheable()
 
     def is_cache_log(self) -> bool:
         """Return what `fills.is_cache_log` does for the whole trace. Call it only once."""
         operations = self.totals.operations
-        if not len(operations) or self.shows_http:
+        if not len(operations) or self.is_http:
             return False
         if has_cache_commands(operations):
             return True

@@ -1,6 +1,6 @@
 """The curves of a trace in memory: the choice between the exact and the sampled methods, and the work they share."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
 from typing import Any, Literal, NamedTuple, get_args
@@ -24,7 +24,7 @@ from .exact_curves import (
 )
 from .policies import PolicyLike, find_policy
 from .replay import By, cache_sizes, warmup_length
-from .replay_limits import check_ttls, first_reads
+from .replay_limits import first_reads
 from .sample_limits import ObjectSizes, warn_of_large_objects
 from .sampled_curves import (
     Samples,
@@ -37,7 +37,7 @@ from .sampled_curves import (
     in_place_of_samples,
     resolvable_sizes,
 )
-from .served import distances_of, has_logged_ttl, keeps_logged_ttls, logged_rows
+from .served import distances_of, logged_rows, served_reads
 from .uncacheable import with_uncacheable
 
 Method = Literal["exact", "shards", "aet", "minisim"]
@@ -64,14 +64,6 @@ def require_sizes(by: By, has_sizes: bool) -> None:
         )
 
 
-def check_logged_ttls(trace: Trace, options: Mapping[str, Any]) -> None:
-    """Refuse TTLs of a cache's log that its curve cannot apply, unless the options replace them."""
-    if trace.operations is not None and options.get("ttl") is None:
-        check_ttls(logged_rows(trace, "objects"))
-    if options.get("renew") and keeps_logged_ttls(options.get("ttl")) and has_logged_ttl(trace).any():
-        _check.warn("renew has no effect on the TTLs of a cache's log: pass the TTL in seconds, as in ttl=60")
-
-
 @dataclass(frozen=True, eq=False)
 class LoadedCurves:
     """Computes curves without warnings, which a search would repeat at each size.
@@ -92,7 +84,8 @@ class LoadedCurves:
     def curve(self, policy: PolicyLike, sizes: Iterable[int] | None) -> MissRatioCurve:
         """Return the curve of a policy, by default at sizes up to the footprint."""
         if (cacheable := self._of_cacheable) is not None:
-            return with_uncacheable(cacheable.curve(policy, sizes), self._uncacheable)
+            uncacheable = Uncacheable.of(self.trace._rows.operations[self._warmup :])
+            return with_uncacheable(cacheable.curve(policy, sizes), uncacheable)
         trace = self.trace
         method, by, *_, seed, options = self.settings
         if method not in get_args(Method):
@@ -105,16 +98,16 @@ class LoadedCurves:
                 f"method {method!r} supports only LRU, sized in objects and without options; use 'minisim' or 'exact'"
             )
         sampling = self._sampling
-        if trace._reads is None:
+        if (reads := served_reads(trace, options.get("ttl"))) is None:
             curve = self._curve_of_requests(policy, requested_sizes)
-            curve = curve if trace.operations is None else with_limits(curve, trace._ignored, 0)
+            curve = curve if trace.operations is None else with_limits(curve, trace._ignored)
         else:
-            curve = curve_of_reads(trace, trace._reads, policy, by, requested_sizes, seed, **options)
+            curve = curve_of_reads(trace, reads, policy, by, requested_sizes, seed, **options)
             first_rows = first_reads(logged_rows(trace, by), distances_of(trace, by), np.zeros(trace.objects, np.bool_))
             is_counted = first_rows >= self._warmup
             curve = with_limits(in_place_of_samples(curve, sampling), trace._ignored, int(is_counted.sum()))
         is_replayed = curve._misses_at is not None
-        if by == "bytes" and (is_replayed or (curve.steps and curve.count == "reads")):
+        if by == "bytes" and (is_replayed or (curve.steps and reads is not None)):
             vars(curve)["_min_size"] = smallest_size(trace, policy, by, options)
         return curve
 
@@ -162,18 +155,13 @@ class LoadedCurves:
 
     @cached_property
     def _of_cacheable(self) -> LoadedCurves | None:
-        """The curves of the requests that can hit, unless these are all."""
-        if (can_hit := self.trace._can_hit) is None:
+        """The curves of the requests that reach the cache, unless all look their key up."""
+        if (reaches_cache := self.trace._reaches_cache) is None:
             return None
         options = self.settings.options
         if self._warmup:
-            options = options | {"warmup": int(can_hit[: self._warmup].sum())}
+            options = options | {"warmup": int(reaches_cache[: self._warmup].sum())}
         return replace(self, trace=self.trace._cacheable, settings=self.settings._replace(options=options))
-
-    @cached_property
-    def _uncacheable(self) -> Uncacheable:
-        assert self.trace._responses is not None
-        return Uncacheable(self.trace._responses[self._warmup :])
 
     @cached_property
     def _lru_steps(self) -> LruSteps:

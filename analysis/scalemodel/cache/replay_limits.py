@@ -5,9 +5,8 @@ from typing import NamedTuple
 import numpy as np
 
 from .._base.arrays import Bools, Ints
-from ..errors import InputError
 from ..workload.columns import Columns
-from ..workload.operations import COUNTS, DELETES, SETS_TTL, STORES
+from ..workload.operations import COUNTS, DELETES, STORES
 from ..workload.origin import Origin
 
 
@@ -18,8 +17,8 @@ class ReplayLimits(NamedTuple):
     ----------
     ignored : frozenset of str
         Commands and columns of the log.
-    first_reads : int
-        Reads that miss only because the replay starts empty, as far as the log shows.
+    first_reads : int, optional
+        Reads that miss only because the replay starts empty. None if no key is deleted or expires.
     files_note : str
         How the files of the log were joined, if it has several.
     origin : Origin
@@ -29,7 +28,7 @@ class ReplayLimits(NamedTuple):
     """
 
     ignored: frozenset[str] = frozenset()
-    first_reads: int = 0
+    first_reads: int | None = None
     files_note: str = ""
     origin: Origin = Origin()
     uncacheable: int = 0
@@ -50,14 +49,3 @@ def first_reads(rows: Columns, distances: Ints, is_known: Bools) -> Ints:
     is_known |= first_use >= 0
     operations = rows.operations[positions]
     return positions[(operations & COUNTS > 0) & (operations != COUNTS)]  # the latter is a miss that was logged
-
-
-def check_ttls(rows: Columns) -> bool:
-    """Return whether some rows of a cache's log have TTLs. Refuse them if they cannot be applied."""
-    if rows.ttls is None or not (has_ttl := np.isfinite(rows.ttls)).any():
-        return False
-    if rows.times is None:
-        raise InputError("the log has TTLs but no times: name their column 'timestamp', or remove the TTLs")
-    if not (has_ttl & (rows.operations & SETS_TTL > 0)).any():
-        raise InputError("the log has TTLs, but none in a row that sets one, such as 'set': remove the TTLs")
-    return True

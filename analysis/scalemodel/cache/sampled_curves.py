@@ -20,6 +20,7 @@ from .curve import MissRatioCurve
 from .exact_curves import curve_maker, curve_of_reads, default_sizes, smallest_size
 from .policies import PolicyLike
 from .replay import MAX_CACHE_SIZE, By, CacheTooSmall, simulate
+from .served import served_reads
 
 MIN_SAMPLING_RATE = 1e-9
 """Smallest fraction of the objects that can be sampled."""
@@ -97,7 +98,7 @@ def estimated_miss_ratios(
     expected_requests = samples.share * samples.counted
     estimates: list[Any] = []
     for trace, warmup in steps(zip(samples.traces, samples.warmups, strict=True), "Samples", len(samples.traces)):
-        if samples.counts_reads:
+        if samples.counts_reads or served_reads(trace, options.get("ttl")) is not None:
             misses = _read_misses(trace, warmup, policy, by, scaled_sizes, seed, options)
             estimates.append(misses / expected_requests)
         else:
@@ -182,8 +183,7 @@ def _read_misses(
     sample: Trace, warmup: int, policy: PolicyLike, by: By, sizes: Ints, seed: int, options: dict[str, Any]
 ) -> Ints:
     """Return the reads that miss in a sample of a cache's log after its warm-up, at each size."""
-    assert sample.operations is not None
-    reads = sample.operations & COUNTS > 0
+    reads = sample._rows.operations & COUNTS > 0
     if not reads[warmup:].any():
         return np.zeros(len(sizes), np.int64)
     sizes = np.maximum(sizes, smallest_size(sample, policy, by, options))

@@ -12,7 +12,7 @@ from ..workload.file_set import FileSet
 from ..workload.fills import is_cache_log
 from ..workload.numbering import Numbering
 from ..workload.origin import Origin
-from ..workload.responses import MUST_MISS, SHOWS_HTTP
+from ..workload.responses import KIND_COUNT, MUST_MISS, REMOVES, count_kinds, is_http_log
 from .curve import GRID_POINTS, MissRatioCurve, with_limits
 from .file_sampler import SampleDesign, SampledFiles, are_plain_reads, read_samples
 from .sampled_curves import MIN_SAMPLE_OBJECTS, Sampling, mean_with_band, resolvable_sizes, rows_by_sample
@@ -27,7 +27,7 @@ class _CacheLog(Exception):
 def sampled_lru_curve(
     files: FileSet, format: str, sampling: Sampling, executor: Any, **options: Any
 ) -> MissRatioCurve | None:
-    """Return the curve with its band, or None for the log of a cache and for samples with too few objects."""
+    """Return the curve with its band, or None for a log with deletes or TTLs and for samples with too few objects."""
     design = SampleDesign(sampling, check=_refuse_cache_log)
     try:
         return read_samples(files, format, design, executor, partial(_curve_of, design), keys_only=True, **options)
@@ -39,7 +39,7 @@ def _refuse_cache_log(requests: Columns) -> None:
     """Spare the rest of the files, if a part of one is plainly from a cache."""
     if requests.operations is None or are_plain_reads(requests.operations):
         return
-    if requests.responses is not None and (requests.responses & SHOWS_HTTP).any():
+    if requests.responses is not None and is_http_log(count_kinds(requests.responses)):
         return
     if is_cache_log(requests.keys.view(np.int64), requests.operations):
         raise _CacheLog
@@ -74,7 +74,12 @@ def _curve_of(design: SampleDesign, files: SampledFiles) -> MissRatioCurve | Non
     samples = [_Sample() for _ in range(sampling.sample_count)]
     ignored: frozenset[str] = frozenset()
     uncacheable = files.uncacheable()
+    is_http = files.is_http
+    if is_http and files.totals.kind_counts[np.arange(KIND_COUNT) & REMOVES > 0].any():
+        return None
     for block in files:
+        if block.has_ttls and (is_http or is_from_cache):
+            return None
         ignored = block.ignored if is_from_cache else ignored
         keys = block.keys[block.responses & MUST_MISS == 0] if uncacheable.requests else block.keys
         for sample, rows in zip(samples, rows_by_sample(design.indices(keys), len(samples)), strict=True):
@@ -102,7 +107,7 @@ def _curve_of(design: SampleDesign, files: SampledFiles) -> MissRatioCurve | Non
         low=low,
         high=high,
     )
-    return with_files_note(with_uncacheable(with_limits(curve, ignored, 0), uncacheable), files.note(), files.origin)
+    return with_files_note(with_uncacheable(with_limits(curve, ignored), uncacheable), files.note(), files.origin)
 
 
 def with_files_note(curve: MissRatioCurve, note: str, origin: Origin) -> MissRatioCurve:

@@ -12,9 +12,9 @@ from ..workload.popularity import Popularity
 from ..workload.trace import TraceLike, as_trace
 from .curve import MissRatioCurve
 from .file_curves import FileCurves, curves_of_files, files_named_by
-from .loaded_curves import CurveSettings, LoadedCurves, Method, check_logged_ttls
+from .loaded_curves import CurveSettings, LoadedCurves, Method
 from .policies import PolicyLike, find_policy, label_of
-from .replay import By, cache_sizes
+from .replay import By, cache_sizes, check_logged_ttls
 from .sampled_curves import DEFAULT_SAMPLING_RATE
 
 
@@ -87,10 +87,13 @@ def miss_ratio_curve(
     other policies, and with any option except ``warmup=``. The same holds for a log with commands that the replay
     ignores, such as ``FLUSHDB``. The title then names those commands.
 
+    An HTTP log with deletes or TTLs is replayed in the same way. A TTL beside a read applies when that read fills its
+    key, which depends on the size, so such a log is replayed at each size.
+
     A number in ``ttl=`` replaces the TTLs of such a log. A write to a cached key does not restart that TTL, because the
     write may only be the fill of an earlier miss.
 
-    For other traces, an exact curve equals `simulate` at each of its sizes. LRU by bytes is therefore replayed if
+    An exact curve equals `simulate` at each of its sizes. For other traces, LRU by bytes is therefore replayed if
     objects change their size, and for caches below the largest object. Samples are corrected for missing requests
     (SHARDS_adj). The published error of SHARDS, 0.01, does not hold at a 1% sampling rate if a few objects dominate the
     load, so check the confidence band. The band is a 99% Student's t interval, which gives 95% coverage when hot
@@ -160,7 +163,7 @@ def curves_of(
         elif value is not None:
             raise InputError(f'{name} applies only to files: pass their path with the method "minisim", or omit it')
     trace = as_trace(trace)
-    check_logged_ttls(trace, options)
+    check_logged_ttls(trace, options.get("ttl"), renew=bool(options.get("renew")))
     return LoadedCurves(trace, settings)
 
 

@@ -1,4 +1,4 @@
-"""The hit ratio of a plan's cache, from a replay of the plan's trace, and warnings on the length of that trace."""
+"""The hits of a plan's cache: what the plan adds to the replay of its trace, and its doubts about that trace."""
 
 import math
 from dataclasses import replace
@@ -10,17 +10,20 @@ from numpy.typing import NDArray
 from .. import streams
 from .._base.array_cache import array_cache
 from .._base.arrays import Bools, Floats
-from .._base.same_time import just_under
 from .._base.server_memory import KEY_OVERHEAD, server_bytes
 from ..display import format_count
 from ..workload import ObjectSize, Trace, traced
-from ..workload.responses import Uncacheable
+from ..workload.columns import Columns
+from ..workload.fills import fills_among
+from ..workload.operations import CLEARS_TTL, COUNTS, DELETES, GET, PASSES, SETS_TTL, STORES
+from ..workload.responses import check_some_can_hit
 from ..workload.traced import Recording, Traced
-from ._kernels import copies, stack
+from ._kernels import stack
 from .che_model import CheResult, che
 from .expiring import expiring_lru
 from .policies import find_policy
-from .replay import MAX_CACHE_SIZE, simulate, smallest_object
+from .replay import MAX_CACHE_SIZE, By, simulate, smallest_object
+from .served import ServedStack, follows_sizes, logged_rows, replay_lru
 from .write_strategies import strategy_of
 
 MAX_FILLING_MISSES = 0.02
@@ -45,13 +48,17 @@ def replayed_hits(
     """Replay a trace through a cache that starts empty, and return the hits of its reads in the form of Che's model.
 
     The arguments are those of `expiring_lru`: `size` is a server's memory if `object_size` is given, and requests
-    arrive evenly at `rate`. Only the characteristic time still comes from the formula.
+    arrive evenly at `rate` for a finite `ttl`, which replaces the TTLs of the log.
+    Only the characteristic time still comes from the formula.
     """
     recording = popularity.recording
-    trace = popularity.recording.trace
+    trace = recording.trace
+    if trace._reaches_cache is not None and recording.read_fraction != 0:
+        check_some_can_hit(trace._rows.operations)
     # Replay by bytes only if the plan uses the object size of the trace.
     by_bytes = object_size is not None and object_size.mean() == recording.object_bytes
     objects = size if object_size is None else size / server_bytes(object_size.mean(), overhead=overhead)
+    by: By = "bytes" if by_bytes else "objects"
     if by_bytes:
         trace = as_stored(trace, overhead)
     capacity = min(max(round((size if by_bytes else objects) / popularity.growth), 1), MAX_CACHE_SIZE)
@@ -59,33 +66,28 @@ def replayed_hits(
     model_size = min(objects, popularity.n)  # the model would reject a much larger size as being in bytes
     model: CheResult
     if policy == "lru":
-        stores_on_write, drops_on_write, _ = strategy_of(writes)
-        # One pass gives the hits of every size, unless copies expire, differ in size or go stale.
-        if math.isinf(ttl) and not by_bytes and (stores_on_write or drops_on_write):
-            lru_hits = _lru_hits(recording, read_fraction, drops_on_write)
+        write = strategy_of(writes).operation
+        # One pass gives the hits of every size, unless copies differ in size, go stale, or expire after each fill.
+        if math.isinf(ttl) and not by_bytes and write and not trace._rows.has_fill_ttls:
+            lru_hits = _lru_hits(recording, read_fraction, write)
             reads = lru_hits.reads
             hits = lru_hits.at(capacity)
             stale_share = 0.0
         else:
-            is_write = _write_mask(trace, recording.read_fraction, read_fraction)
-            hit, stale_share = _replay_lru(
-                trace, _replayed_rows(recording), is_write, capacity, by_bytes, ttl * rate, writes
-            )
-            reads = _by_group(recording, ~is_write)
-            hits = _by_group(recording, hit)
+            rows, is_read = _planned_rows(recording, read_fraction, write)
+            rows = rows._replace(sizes=logged_rows(trace, by).sizes)
+            if math.isfinite(ttl):
+                rows = rows._replace(times=np.arange(trace.requests, dtype=np.float64), ttls=None)
+            replay = replay_lru(rows, trace.objects, capacity, resizes=follows_sizes(trace), max_age=ttl * rate)
+            reads = _by_group(recording, is_read)
+            hits = _by_group(recording, is_read & replay.hit.view(bool))
+            stale_share = replay.stale_hits / max(int(np.count_nonzero(replay.hit)), 1)
         expiring_model = expiring_lru(popularity, model_size, rate, read_fraction=read_fraction, ttl=ttl, writes=writes)
         model = replace(expiring_model, stale_share=stale_share)
     else:
-        eviction, options = find_policy(policy)
-        capacity = max(capacity, eviction.smallest(options, smallest_object(trace, "bytes" if by_bytes else "objects")))
-        requests = trace._with_columns(operations=None, _responses=None)  # a plan has its own writes and warnings
-        hit = np.zeros(trace.requests, bool)
-        rows = _replayed_rows(recording)
-        requests = requests if recording.uncacheable_reads is None else requests.take(rows)
-        hit[rows] = simulate(requests, policy, capacity, "bytes" if by_bytes else "objects").hit
-        is_read = ~_write_mask(trace, recording.read_fraction, read_fraction)
+        _, is_read = _planned_rows(recording, read_fraction, STORES)
         reads = _by_group(recording, is_read)
-        hits = _by_group(recording, hit & is_read)
+        hits = _by_group(recording, is_read & hits_in(trace, policy, capacity, by))
         model = che(popularity, model_size)
 
     hit_ratio = float(hits.sum() / max(reads.sum(), 1))
@@ -95,10 +97,31 @@ def replayed_hits(
     )
 
 
+def hits_in(trace: Trace, policy: str, size: float, by: By) -> Bools:
+    """Return which requests hit in `simulate`, at the nearest size that the policy supports."""
+    if trace._reaches_cache is not None and trace._reads is None:
+        return np.zeros(trace.requests, bool)
+    eviction, options = find_policy(policy)
+    smallest_size = eviction.smallest(options, smallest_object(trace._cacheable, by))
+    return simulate(trace, policy, min(max(round(size), smallest_size), MAX_CACHE_SIZE), by).hit.view(bool)
+
+
 def as_stored(trace: Trace, overhead: float = KEY_OVERHEAD) -> Trace:
     """Return a trace whose sizes are those in the memory of a server."""
     sizes = server_bytes(np.asarray(trace.sizes, float), overhead=overhead)
     return trace._with_columns(sizes=np.rint(sizes).astype(np.int64))
+
+
+def trace_doubts(popularity: Traced, objects: float, *, needs_ttls: bool = True) -> str:
+    """Return what the replay of a cache with this many objects ignores, and whether the trace is too short for it."""
+    recording = popularity.recording
+    trace = recording.trace
+    ignored = set(() if trace.operations is None else trace._ignored)
+    has_named_ttls = any(role.name == "ttl" and not role.is_guessed for role in trace.origin.roles)
+    if needs_ttls and (recording.ttl_fault or (has_named_ttls and trace.ttls is None)):
+        ignored.add("its TTLs")
+    doubt = f"The replay of {recording.name} ignores {' and '.join(sorted(ignored))}, so real misses may be higher."
+    return f"{doubt if ignored else ''} {short_trace_warning(popularity, objects)}".strip()
 
 
 def short_trace_warning(popularity: Traced, objects: float) -> str:
@@ -129,22 +152,49 @@ def short_trace_warning(popularity: Traced, objects: float) -> str:
     )
 
 
-def _replayed_rows(recording: Recording) -> Bools | slice:
-    """Return the requests that reach the cache: the writes, and the reads that can hit."""
-    if (uncacheable_reads := recording.uncacheable_reads) is None:
-        return slice(None)
-    if uncacheable_reads.all():
-        Uncacheable(recording.trace._responses).check_some_can_hit()
-    return ~uncacheable_reads
+def _planned_rows(recording: Recording, read_fraction: float, write: int) -> tuple[Columns, Bools]:
+    """Return the rows of a log, in which the plan's writes have the effect `write`, and which rows are its reads.
+
+    A fill is no such write. A delete, and a command that only changes a TTL, also keep their effects.
+    """
+    trace = recording.trace
+    has_effects = trace._reads is not None or trace._reaches_cache is not None
+    operations = trace._rows.operations if has_effects else np.full(trace.requests, GET, np.uint8)
+    logged_writes = np.zeros(trace.requests, bool) if trace.writes is None else trace.writes
+    recorded_fraction = 1.0 if recording.read_fraction is None else recording.read_fraction
+    if has_effects and recording.fill_share:
+        is_fill = _fills(recording)
+        is_write = logged_writes & ~is_fill
+        if not math.isclose(read_fraction, recorded_fraction):
+            is_write = ~is_fill & _write_mask(is_write, 1 - float(is_write[~is_fill].mean()), read_fraction)
+    else:
+        is_write = _write_mask(logged_writes, recorded_fraction, read_fraction)
+    if not has_effects:
+        return Columns(trace.ids, writes=is_write, operations=operations ^ is_write * np.uint8(GET ^ write)), ~is_write
+    is_read = ~is_write & ((operations & COUNTS > 0) | ((operations == PASSES) & ~logged_writes))
+    is_write = is_write & (operations & DELETES == 0) & (operations != SETS_TTL) & (operations != CLEARS_TTL)
+    own_ttl_effects = operations & (SETS_TTL | CLEARS_TTL)
+    ttl_effects = np.where(operations & GET == STORES, own_ttl_effects, SETS_TTL if write == STORES else 0)
+    operations = np.where(is_write, ttl_effects | write, operations)
+    return trace._rows._replace(sizes=None, writes=is_write, operations=operations), is_read
 
 
-def _write_mask(trace: Trace, recorded_fraction: float | None, read_fraction: float) -> Bools:
+@array_cache(maxsize=4)
+def _fills(recording: Recording) -> Bools:
+    """Return which rows of a cache's log fill a miss."""
+    rows = logged_rows(recording.trace, "objects")
+    is_use = rows.operations & GET > 0
+    is_fill = np.zeros(len(is_use), bool)
+    is_miss = ServedStack().distances(rows) == 0
+    is_fill[is_use] = fills_among(rows.keys[is_use], rows.operations[is_use] & COUNTS == 0, is_miss[is_use])
+    return is_fill
+
+
+def _write_mask(is_write: Bools, recorded_fraction: float, read_fraction: float) -> Bools:
     """Return which requests are writes, converting random requests until reads make up `read_fraction`."""
-    is_write = np.zeros(trace.requests, bool) if trace.writes is None else trace.writes
-    recorded_fraction = 1.0 if recorded_fraction is None else recorded_fraction
     if math.isclose(read_fraction, recorded_fraction):
         return is_write
-    draws = streams.stream(0, 0).random(trace.requests, np.float32)
+    draws = streams.stream(0, 0).random(len(is_write), np.float32)
     if read_fraction < recorded_fraction:
         return is_write | (draws >= read_fraction / recorded_fraction)
     return is_write & (draws < (1 - read_fraction) / (1 - recorded_fraction))
@@ -174,33 +224,15 @@ class _LruHits(NamedTuple):
 
 
 @array_cache(maxsize=8)
-def _lru_hits(recording: Recording, read_fraction: float, drops_on_write: bool) -> _LruHits:
+def _lru_hits(recording: Recording, read_fraction: float, write: int) -> _LruHits:
     trace = recording.trace
-    is_write = _write_mask(trace, recording.read_fraction, read_fraction)
-    reads = _by_group(recording, ~is_write)
-    rows = _replayed_rows(recording)
-    ids = trace.ids[rows]
-    distances = stack.read_distances(ids, is_write[rows], drops_on_write, trace.objects)
+    rows, is_read = _planned_rows(recording, read_fraction, write)
+    if trace._reads is None and trace._reaches_cache is None:  # this kernel is several times faster
+        distances = stack.read_distances(trace.ids, rows.writes, write == DELETES, trace.objects)
+    else:
+        distances = np.where(rows.operations & COUNTS > 0, ServedStack().distances(rows), 0).astype(np.int32) * is_read
     group_of = recording.groups[2].astype(np.uint16)  # more groups would take over 2**31 requests
-    return _LruHits(reads, *stack.sort_by_distance(distances, ids, group_of))
-
-
-def _replay_lru(
-    trace: Trace, rows: Bools | slice, is_write: Bools, capacity: int, by_bytes: bool, lifetime: float, strategy: str
-) -> tuple[Bools, float]:
-    """Return which requests are reads that hit, and the share of stale hits. `lifetime` is a TTL in requests."""
-    stores_on_write, drops_on_write, _ = strategy_of(strategy)
-    sizes = trace.sizes[rows] if by_bytes and trace.sizes is not None else np.ones(1, np.int64)
-    times = np.arange(trace.requests, dtype=np.float64)[rows]
-    event_counts = np.zeros(8, np.int64)
-    replayed_hits = np.zeros(len(times), bool)
-    copies.freshness(
-        trace.ids[rows], sizes, is_write[rows], times, trace.objects, capacity, just_under(lifetime, times), math.inf,
-        stores_on_write, drops_on_write, False, event_counts, np.zeros(2), replayed_hits,
-    )  # fmt: skip
-    hit = np.zeros(trace.requests, bool)
-    hit[rows] = replayed_hits
-    return hit, float(event_counts[2] / max(event_counts[1], 1))
+    return _LruHits(_by_group(recording, is_read), *stack.sort_by_distance(distances, trace.ids, group_of))
 
 
 def _scaled_to_mean(hits: Floats, shares: Floats, mean: float) -> Floats:

@@ -3,6 +3,7 @@
 from typing import NamedTuple
 
 from .._base import check as _check
+from ..workload.operations import DELETES, STORES
 
 
 class _WriteEffect(NamedTuple):
@@ -11,6 +12,11 @@ class _WriteEffect(NamedTuple):
     stores_value: bool
     drops_entry: bool
     delays_origin_write: bool
+
+    @property
+    def operation(self) -> int:
+        """The same effect as the operation of a log."""
+        return STORES * self.stores_value | DELETES * self.drops_entry
 
 
 STRATEGIES = {

@@ -1,5 +1,6 @@
 """The replay of a cache's trace, on those of its requests that reach the cache."""
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple
 
@@ -7,12 +8,11 @@ import numpy as np
 
 from .. import streams
 from .._base.array_cache import array_cache
-from .._base.arrays import Bools, Floats
+from .._base.arrays import Bools, Floats, Ints
 from .key_skew import KeySkew
-lazy from ..cache.policies import find_policy
-lazy from ..cache.replay import MAX_CACHE_SIZE, simulate, smallest_object
-lazy from ..cache.traced_hits import as_stored
+lazy from ..cache.traced_hits import as_stored, hits_in
 lazy from ..workload import Trace
+lazy from ..workload.operations import CLEARS_TTL, DELETES, GET, SETS_TTL, STORES
 lazy from ..workload.traced import Recording
 
 type LazyRecording = Recording  # in a field, the name itself would be imported at once
@@ -30,7 +30,7 @@ class Feed(NamedTuple):
 
 
 class Replay(NamedTuple):
-    """The hit ratio of a cache's reads, the keys of its calls, and masks of the trace's requests that miss and hit."""
+    """The hit ratio of a cache's calls, the keys of its calls, and masks of the trace's requests that miss and hit."""
 
     hit_ratio: float
     skew: KeySkew
@@ -92,25 +92,49 @@ def _have_same_requests(first: Recording, second: Recording) -> bool:
 @array_cache(maxsize=256)
 def _replay(cache: TracedCache) -> Replay:
     recording = cache.recording
-    trace = recording.trace._with_columns(operations=None)  # a plan has its own warnings
-    if cache.by == "bytes":
-        trace = as_stored(trace)
+    trace = as_stored(recording.trace) if cache.by == "bytes" else recording.trace
     random = streams.stream(0, cache.depth)  # each level decides independently of the earlier ones
     arrives = _arriving(cache.feeds, trace.requests, random)
-    hit = np.zeros(trace.requests, bool)
     if cache.copies == 1 and arrives.all():
-        hit = _hits(trace, cache)
+        hit = hits_in(trace, cache.policy, cache.size, cache.by)
     else:
-        positions = np.flatnonzero(arrives)
-        copy_of = random.integers(cache.copies, size=len(positions))
-        ends = np.bincount(copy_of).cumsum()[:-1]
-        for own_positions in np.split(positions[np.argsort(copy_of, kind="stable")], ends):
-            if len(own_positions):
-                hit[own_positions] = _hits(trace.take(own_positions), cache)
-    is_read = arrives & ~recording.trace.writes if recording.read_fraction else arrives  # type: ignore[operator]
-    hit &= is_read
+        hit = np.zeros(trace.requests, bool)
+        for positions, requests in _requests_of_copies(trace, arrives, cache.copies, random):
+            hit[positions] |= hits_in(requests, cache.policy, cache.size / cache.copies, cache.by)
+    is_call = arrives if trace._counted is None else arrives & trace._counted
+    if trace._counted is None and recording.read_fraction:  # a log without operations can still mark its writes
+        is_call = arrives & ~trace.writes  # type: ignore[operator]
+    hit &= is_call
     skew = _skew_of(np.bincount(trace.ids[arrives], minlength=1).astype(float))
-    return Replay(int(hit.sum()) / max(int(is_read.sum()), 1), skew, arrives & ~hit, hit)
+    return Replay(int(hit.sum()) / max(int(is_call.sum()), 1), skew, arrives & ~hit, hit)
+
+
+def _requests_of_copies(
+    trace: Trace, arrives: Bools, copies: int, random: np.random.Generator
+) -> Iterator[tuple[Ints, Trace]]:
+    """Yield the requests that reach each copy, after their positions. Every copy learns of deletes and TTLs."""
+    positions = np.flatnonzero(arrives)
+    copy_of = np.full(trace.requests, -1, np.int32)
+    copy_of[positions] = random.integers(copies, size=len(positions))
+    operations = trace._rows.operations
+    is_shared = np.zeros(trace.requests, bool)
+    if trace._reads is not None:
+        is_shared = operations & (DELETES | SETS_TTL | CLEARS_TTL) > 0
+        order = np.argsort(trace.ids, kind="stable")  # a store goes where the last read of its key went, as a fill does
+        chooses = (operations & GET != STORES)[order] | trace.first[order] | ~arrives[order]
+        chosen = copy_of[order][np.maximum.accumulate(np.arange(len(order)) * chooses)]
+        copy_of[order] = np.where(chosen < 0, copy_of[order], chosen)
+    ends = np.bincount(copy_of + 1, minlength=copies + 1).cumsum()[:-1]
+    shared_positions = np.flatnonzero(is_shared)
+    for copy, own_positions in enumerate(np.split(np.argsort(copy_of, kind="stable"), ends)[1:]):
+        if len(own_positions) and len(shared_positions):
+            positions = np.union1d(own_positions, shared_positions)
+            effects = np.where(
+                copy_of[positions] == copy, operations[positions], operations[positions] & ~np.uint8(GET)
+            )
+            yield positions, trace.take(positions)._with_columns(operations=effects)
+        elif len(own_positions):
+            yield own_positions, trace.take(own_positions)
 
 
 def _skew_of(counts: Floats) -> KeySkew:
@@ -131,13 +155,3 @@ def _arriving(feeds: tuple[Feed, ...], requests: int, random: np.random.Generato
         passed = earlier.missed + np.float32(1 - feed.warm_share) * earlier.hit
         weights += passed * (feed.share / max(float(passed.mean()), 1 / requests))
     return random.random(requests, np.float32) * weights.max() < weights
-
-
-def _hits(trace: Trace, cache: TracedCache) -> Bools:
-    """Return which requests hit one copy of a cache."""
-    if trace._can_hit is not None and not trace._can_hit.any():
-        return np.zeros(trace.requests, bool)
-    eviction, options = find_policy(cache.policy)
-    smallest_size = eviction.smallest(options, smallest_object(trace._cacheable, cache.by))
-    size = min(max(round(cache.size / cache.copies), smallest_size, 1), MAX_CACHE_SIZE)
-    return simulate(trace, cache.policy, size, cache.by).hit.astype(bool)

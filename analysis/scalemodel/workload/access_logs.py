@@ -11,6 +11,7 @@ lazy import pyarrow.compute as pc
 from . import logs
 from .columns import Columns
 from .field_lines import FieldTable
+from .field_positions import request_pattern, well_formed
 from .origin import SITE_AND_PATH, Origin, Role
 from .responses import response_kinds
 from .roles import RequestedFields
@@ -45,7 +46,12 @@ def read_access_log(source: Source, requested: RequestedFields) -> Iterator[Colu
     """
     named = {role: fields for role, fields in requested.items() if fields}
     table = None
-    for lines in line_blocks(source):
+
+    def read_lines() -> Iterator[Any]:
+        for lines in line_blocks(source):
+            yield well_formed(lines, request_pattern(lines, named)) if named else lines
+
+    for lines in read_lines():
         entries = logs.parse_access(lines)
         if not len(entries.key):
             continue
@@ -61,7 +67,7 @@ def read_access_log(source: Source, requested: RequestedFields) -> Iterator[Colu
         )
         if named:
             request_lines = pc.ascii_trim_whitespace(logs.access_requests(lines))
-            table = table or FieldTable(request_lines, named, lambda: map(logs.access_requests, line_blocks(source)))
+            table = table or FieldTable(request_lines, named, lambda: map(logs.access_requests, read_lines()))
             fields = table.requests(request_lines)
             origin = part.origin.with_roles(*fields.origin.roles)._replace(positions=fields.origin.positions)
             part = part._replace(**fields.by_name(), origin=origin)

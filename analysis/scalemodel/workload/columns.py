@@ -13,7 +13,7 @@ from .._base.check import array_of, one_of, seconds, truths
 from .._base.mapping import without_none
 from .._io.encoding import NotUtf8
 from ..errors import InputError, InputTypeError
-from .operations import FOREIGN, GET, SET, effect_of, ignored_among, side_of, without_namespaces
+from .operations import FOREIGN, GET, SET, SETS_TTL, effect_of, ignored_among, side_of, without_namespaces
 from .origin import Origin
 from .responses import counted_as, kind_of_method
 
@@ -90,7 +90,7 @@ class Columns(NamedTuple):
         return self._replace(
             writes=is_write[codes] if self.writes is None else self.writes,
             operations=np.array([*map(effect_of, commands)], np.uint8)[codes],
-            responses=np.array([*map(kind_of_method, [*labels.to_pylist(), ""])], np.uint8)[codes],
+            responses=np.array([*map(kind_of_method, [*labels.to_pylist(), ""])], np.uint16)[codes],
             ignored=self.ignored | ignored_among(commands),
         )
 
@@ -100,10 +100,33 @@ class Columns(NamedTuple):
         operations = self.operations
         if operations is None and (writes := array_of(self.writes, "writes")).dtype.kind in "biuf":
             operations = np.where(writes, SET, GET).astype(np.uint8) | FOREIGN
-        responses = None if self.responses is None else counted_as(self.responses, count, self.writes)
-        if operations is None or count == "requests":
-            return self._replace(operations=None, responses=responses)
-        return self._replace(operations=operations % FOREIGN if count == "reads" else operations, responses=responses)
+        if count != "auto" and operations is not None:
+            operations = operations % FOREIGN if count == "reads" else None
+        responses = None if self.responses is None else counted_as(self.responses, count, self.writes, self.keys)
+        return self._replace(
+            operations=operations, responses=responses, origin=self.origin._replace(count_option=count)
+        )
+
+    @property
+    def has_ttls(self) -> bool:
+        """Whether some request has a TTL, once the columns are checked."""
+        return self.ttls is not None and bool(np.isfinite(self.ttls).any())
+
+    @property
+    def has_fill_ttls(self) -> bool:
+        """Whether some read has a TTL of its own, which starts anew wherever a cache has evicted the key."""
+        return self.ttls is not None and bool((np.isfinite(self.ttls) & (self.operations == GET)).any())
+
+    @property
+    def ttl_fault(self) -> str:
+        """Why the TTLs of a log with operations cannot be applied; empty if they can, or if there are none."""
+        if self.ttls is None or not (has_ttl := np.isfinite(self.ttls)).any():
+            return ""
+        if self.times is None:
+            return "the log has TTLs but no times: name their column 'timestamp', or remove the TTLs"
+        if not (has_ttl & ((self.operations == GET) | (self.operations & SETS_TTL > 0))).any():
+            return "the log has TTLs, but none in a row that sets one, such as 'set': remove the TTLs"
+        return ""
 
 
 ROW_FIELDS = Columns._fields[:-2]

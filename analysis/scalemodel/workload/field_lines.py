@@ -3,17 +3,18 @@
 import re
 from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
+from pathlib import Path
 from typing import Any
 
 import numpy as np
 lazy import pyarrow as pa
 lazy import pyarrow.compute as pc
 
-from .._base.check import quoted
+from .._base.check import quoted, warn
 from .._tables.rows import W3C_DIRECTIVE
 from ..errors import InputError
 from .columns import Columns
-from .field_positions import FieldPositions, declared_names
+from .field_positions import FieldPositions, declared_names, request_pattern, well_formed
 from .records import SAMPLED_RECORDS, Records
 from .roles import RequestedFields, are_numbers
 from .table_columns import TableColumns
@@ -28,19 +29,30 @@ def read_fields(source: Source, requested: RequestedFields, dates: str | None = 
     """Read the named fields of lines. No role is guessed."""
     directives: dict[str, None] = {}
 
-    def read_lines() -> Iterator[Any]:
+    def read_records() -> Iterator[Any]:
         return filter(len, (_record_lines(lines, directives) for lines in line_blocks(source)))
 
-    blocks = read_lines()
+    def read_lines() -> Iterator[Any]:
+        return filter(len, (well_formed(lines, pattern) for lines in read_records()))
+
+    blocks = read_records()
     if (first_lines := next(blocks, None)) is None:
         return
-    table = FieldTable(first_lines, requested, read_lines, dates)
+    pattern = request_pattern(first_lines, requested)
+    table = FieldTable(well_formed(first_lines, pattern), requested, read_lines, dates)
     if not requested["key"]:
         raise InputError(f"it has no key field ({table.records.listing()}); select one with --key or key=")
-    for lines in chain([first_lines], blocks):
-        declared = declared_names(list(directives), table.numbers)
-        part = table.requests(lines)
-        yield part._replace(origin=part.origin._replace(declared_names=declared))
+    malformed_count = 0
+    for records in chain([first_lines], blocks):
+        lines = well_formed(records, pattern)
+        malformed_count += len(records) - len(lines)
+        if len(lines):
+            declared = declared_names(list(directives), table.numbers)
+            part = table.requests(lines)
+            yield part._replace(origin=part.origin._replace(declared_names=declared))
+    if malformed_count:
+        place = f" in {source.name}" if isinstance(source, Path) else ""
+        warn(f"lines with a malformed HTTP request are left out: {malformed_count:,}{place}")
 
 
 def _record_lines(lines: Any, directives: dict[str, None]) -> Any:

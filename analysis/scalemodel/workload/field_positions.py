@@ -13,6 +13,8 @@ lazy import pyarrow.compute as pc
 
 from .._base.check import quoted
 from ..errors import InputError
+from .records import SAMPLED_RECORDS
+from .roles import RequestedFields, are_numbers
 
 STABLE_FIELDS_ADVICE = "log it before the user agent and other texts of several words, or write JSON lines or tabs"
 
@@ -30,8 +32,32 @@ _ITEM = re.compile(
 _WORD = re.compile(r"\S+", re.ASCII)
 _MARKS = r'"\[\]{}'
 
-Position = tuple[int, int]
-"""The number of an item in its line, and of a word in that item. Both count from 1."""
+_REQUESTS = (r'"[A-Z][A-Z-]+ \S+(?: HTTP/[\d.]+"|$)', r'"[A-Z][A-Z-]+ \S+"')
+"""A quoted HTTP request, with and without its protocol. A server can cut off a long line."""
+
+Position = tuple[int, int, int]
+"""The number of an item in its line and of a word in that item, both from 1, and the length that the item must have.
+
+That is 0 for any length. A later word of a user agent is no field, although every line may have such a word.
+"""
+
+
+def request_pattern(lines: Any, requested: RequestedFields) -> str:
+    """Return the pattern of the HTTP request in most Arrow lines, if a numbered field is within or behind it."""
+    numbers = [int(field) for fields in requested.values() if are_numbers(fields) for field in fields]
+    start = rf"(?:\S+\s+){{0,{max([*numbers, 1]) - 1}}}\S*"
+    examples = lines[:SAMPLED_RECORDS].to_pylist()
+    for pattern in _REQUESTS:
+        if 2 * sum(bool(re.match(start + pattern, line)) for line in examples) > len(examples):
+            return pattern
+    return ""
+
+
+def well_formed(lines: Any, pattern: str) -> Any:
+    """Return the Arrow lines without those that have a malformed request, such as "-" or the bytes of a scanner."""
+    if not pattern or pc.all(has_request := pc.match_substring_regex(lines, pattern)).as_py():
+        return lines
+    return lines.filter(pc.or_(has_request, pc.invert(pc.match_substring(lines, '"'))))
 
 
 def declared_names(directives: Sequence[str], numbers: Sequence[int]) -> str:
@@ -66,7 +92,7 @@ class FieldPositions:
         positions = (self._first[number][0] for number in self._numbers)
         return ", ".join(
             f"field {number} is word {word} of item {item}"
-            for number, (item, word) in zip(self._numbers, positions, strict=True)
+            for number, (item, word, _) in zip(self._numbers, positions, strict=True)
         )
 
     def check(self, lines: Any) -> None:
@@ -79,7 +105,8 @@ class FieldPositions:
             if index == len(self._patterns):
                 line = lines[0].as_py()
                 self._check_line(line)
-                pattern = _pattern_like(line, max(self._numbers))
+                _, word, length = self._first.get(max(self._numbers), ((0, 0, 0), ""))[0]
+                pattern = _pattern_like(line, max(self._numbers) + (length and length - word + 1))
                 if len(pattern) > MAX_PATTERN_LENGTH:
                     break
                 self._patterns.append(pattern)
@@ -89,11 +116,12 @@ class FieldPositions:
             self._check_line(line)
 
     def _check_line(self, line: str) -> None:
-        positions = [
-            (item, word)
-            for item, match in enumerate(islice(_ITEM.finditer(line), max(self._numbers)), 1)
-            for word in range(1, len(_WORD.findall(match[0])) + 1)
-        ]
+        positions: list[Position] = []
+        follows_request = False
+        for item, match in enumerate(islice(_ITEM.finditer(line), max(self._numbers)), 1):
+            length = len(_WORD.findall(match[0]))
+            positions += [(item, word, length if follows_request and word > 1 else 0) for word in range(1, length + 1)]
+            follows_request = follows_request or any(re.search(pattern, match[0]) for pattern in _REQUESTS)
         for number in self._numbers:
             if number <= len(positions):
                 first_position, first_line = self._first.setdefault(number, (positions[number - 1], line))

@@ -3,6 +3,7 @@
 import numpy as np
 from numpy.typing import NDArray
 
+from .._base.arrays import Bools
 from .operations import COUNTS, FOREIGN, SET, STORES
 
 EXAMINED_REQUESTS = 50_000
@@ -44,10 +45,19 @@ def fill_share(ids: NDArray[np.integer], operations: NDArray[np.uint8]) -> float
     return float(is_store.mean()) if _are_fills(ids[is_use], is_store[is_use]) else 0.0
 
 
-def _are_fills(ids: NDArray[np.integer], writes: NDArray[np.bool_]) -> bool:
+def fills_among(ids: NDArray[np.integer], writes: Bools, misses: Bools | None = None) -> Bools:
+    """Return which writes follow a read of their key closely, or follow one that is known to be among the `misses`."""
     positions = np.argsort(ids, kind="stable")  # the requests of each key, in their order
     is_write = writes[positions]
     is_repeat = np.diff(ids[positions], prepend=-1) == 0
     pauses = np.where(is_repeat, np.diff(positions, prepend=0), len(positions))
-    fills = (is_write[1:] & ~is_write[:-1] & (MIN_PAUSE_RATIO * pauses[1:] <= pauses[:-1])).sum()
-    return bool(fills >= max(MIN_FILLS, MIN_FILLS_PER_WRITE * is_write.sum()))
+    follows_miss = MIN_PAUSE_RATIO * pauses[1:] <= pauses[:-1]
+    if misses is not None:
+        follows_miss |= misses[positions[:-1]] & is_repeat[1:]
+    is_fill = np.zeros(len(ids), bool)
+    is_fill[positions[1:]] = is_write[1:] & ~is_write[:-1] & follows_miss
+    return is_fill
+
+
+def _are_fills(ids: NDArray[np.integer], writes: Bools) -> bool:
+    return bool(fills_among(ids, writes).sum() >= max(MIN_FILLS, MIN_FILLS_PER_WRITE * writes.sum()))

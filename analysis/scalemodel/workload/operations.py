@@ -63,8 +63,12 @@ SETS_TTL = 8
 """If the operation states a TTL."""
 CLEARS_TTL = 16
 """If it states none."""
-FOREIGN = 32
-"""Marks a word that is no command of Redis or memcached. It is the highest bit, so ``% FOREIGN`` removes it."""
+PASSES = 32
+"""It counts as a miss without a lookup, as a POST does in an HTTP cache."""
+FOREIGN = 64
+"""Marks a word that is no command of a cache. Only markers follow it, so ``% FOREIGN`` leaves the effects."""
+SHARED = 128
+"""Marks a command that other stores have too, so that it does not show a cache by itself."""
 
 GET = COUNTS | STORES
 """A read also stores, because a miss is filled."""
@@ -75,12 +79,13 @@ _EFFECTS = {
     "|[hx]del|[lsz]rem|zremrangeby[a-z]+|b?[lrsz]m?pop(min|max)?|[lx]trim": 0,  # none of them creates a key
     "expire|p?expire(at)?|touch": SETS_TTL,
     "persist": CLEARS_TTL,
-    "delete|del|unlink|md|json[.](del|forget)": DELETES,
+    "delete|del|unlink|purge|md|json[.](del|forget)": DELETES,
     "getdel": COUNTS | DELETES,
     "getex|gats?": GET | SETS_TTL,
     "getset": GET | SET,
     "get_absent": COUNTS,
     "set|p?set(ex|nx)|mset(nx)?|cas|ms": SET,
+    "put": SET | SHARED,
     "add|replace": STORES | SETS_TTL,
     f"get|{REDIS_READS}|{_MEMCACHED_READS}|hget(ex|del)": GET,
     f"append|{_REDIS_WRITES}|{_MEMCACHED_WRITES}": STORES,

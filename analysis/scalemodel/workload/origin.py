@@ -52,6 +52,8 @@ class Origin(NamedTuple):
     positions: str = ""
     """Where the numbered fields of a line stand, if quoted texts count as one."""
     is_http: bool = False
+    count_option: str = "auto"
+    """The option of `Trace` that says which requests count."""
     sites: tuple[str, ...] = ()
     """The sites with which the keys of an access log begin, if it has several."""
 

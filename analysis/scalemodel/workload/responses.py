@@ -1,23 +1,25 @@
 """What the method and the status of each request mean to an HTTP cache, in a log of any format.
 
-Only a GET or a HEAD can hit, and a 5xx is never stored. Such an error counts as a miss, because the client got no
-cached copy. Other statuses depend on the cache's settings, so they are assumed to be stored.
+Only a GET or a HEAD can hit, and only with a status that RFC 9110 calls cacheable by default, or with a 304. Any other
+request counts as a miss, because the client got no cached copy. A DELETE or a PURGE also removes its key.
 """
 
 import re
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 lazy import pyarrow as pa
 lazy import pyarrow.compute as pc
 
+from .._base.arrays import Ints
 from .._tables.layout import is_empty
 from ..errors import InputError
-from .origin import Origin, shown
+from .operations import COUNTS, DELETES, FOREIGN, GET, PASSES, SET, effect_of, side_of
+from .origin import shortened, shown
 
-Kinds = NDArray[np.uint8]
+Kinds = NDArray[np.unsignedinteger]
 """The kind of each response, as the bits below."""
 
 HAS_CONTENT = 1
@@ -31,32 +33,48 @@ MUST_MISS = 16
 UNCOUNTED = 32
 """It is a write, and only reads count."""
 SHOWS_HTTP = 64
-"""It has a status, or a method that no key-value cache has. One such request makes the whole log one of HTTP."""
-IS_SPELLED_GET = 128
+"""It has a status, or a method that no key-value cache has: HEAD or POST."""
+MAY_BE_HTTP = 128
+"""It has another method of HTTP. A trace keeps the bits up to this one, and only its reader needs the others."""
+REMOVES = 256
+HAS_STATUS = 512
+IS_AMONG_PATHS = 1024
+"""Most keys of its block are paths or URLs."""
+IS_COMMAND = 2048
+"""Its operation suggests another protocol, as SET does beside the URLs of a page cache."""
 
-KIND_COUNT = 256
+KIND_COUNT = 4096
+
+CACHEABLE_STATUSES = (200, 203, 204, 206, 300, 301, 304, 308, 404, 405, 410, 414)
+
+SAMPLED_KEYS = 32
 
 UNCACHEABLE = "uncacheable"
 """The operation of a request that must miss, in the frame of a trace."""
 
-HTTP_RULE = "only a GET or a HEAD can hit, and a 5xx is never stored"
+HTTP_RULE = "only a GET or a HEAD with a cacheable status can hit"
 
 _STATUS = re.compile(r"(?:\w+/)?(?P<code>\d{3}|0|-1)(?:\.0)?(?: \D+)?")
 """Squid writes TCP_MISS/200. A request without a response has 0, 000 or -1."""
 
-_URL = re.compile(r"(?:^| )(?:https?:/)?/")
+_URL = re.compile(r"(?:^| )(?:https?:/|[\w-]+(?:\.[\w-]+)+(?::\d+)?)?/")
+
+_OTHER_METHODS = re.compile(
+    "GET|PUT|DELETE|PATCH|OPTIONS|TRACE|CONNECT|PURGE|PROP(FIND|PATCH)|MKCOL|COPY|MOVE|(UN)?LOCK|"
+)
+"""Those of RFC 9110, of caches and of WebDAV. A missing method is a GET."""
 
 
 def response_kinds(methods: Any, statuses: Any) -> Kinds:
     """Return the kind of each response, given Arrow columns. One of them can be None."""
     kinds = HAS_CONTENT if methods is None else _by_label(methods, kind_of_method)
     if statuses is None:
-        return np.asarray(kinds, np.uint8)
+        return np.asarray(kinds, np.uint16)
     codes = _by_label(statuses, _status_code)
     lacks_content = (codes > 0) & (codes != 200) & (codes != 206)
     kinds = np.where(lacks_content, kinds & ~HAS_CONTENT, kinds)
-    kinds |= IS_RANGE * (codes == 206) | LACKS_BODY * (codes == 304) | MUST_MISS * (codes // 100 == 5) | SHOWS_HTTP
-    return kinds.astype(np.uint8)
+    kinds |= IS_RANGE * (codes == 206) | LACKS_BODY * (codes == 304) | MUST_MISS * ~np.isin(codes, CACHEABLE_STATUSES)
+    return (kinds | SHOWS_HTTP | HAS_STATUS).astype(np.uint16)
 
 
 def _by_label(column: Any, number_of: Callable[[str], int]) -> NDArray[np.int16]:
@@ -70,83 +88,100 @@ def kind_of_method(label: str) -> int:
     """Return the kind of a response whose status is unknown. A label can have more words, such as REST.GET.OBJECT."""
     method = label.strip().partition(" ")[0]
     words = re.findall(r"[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", " ", method).lower())
-    if method.upper() == "POST" or method in ("CONNECT", UNCACHEABLE):
+    if method.upper() == "POST" or method == UNCACHEABLE:
         return HAS_OTHER_METHOD | MUST_MISS | SHOWS_HTTP
     if "head" in words:
         return LACKS_BODY | (SHOWS_HTTP if len(words) == 1 else 0)
+    kind = MAY_BE_HTTP if _OTHER_METHODS.fullmatch(method.upper()) else 0
+    is_known_word = side_of(label) or effect_of(label) != FOREIGN | SET
+    if (method.isalpha() and method.islower()) or (not kind and is_known_word):
+        kind |= IS_COMMAND
     if "get" in words or not method:
-        return HAS_CONTENT | (IS_SPELLED_GET if method == "GET" else 0)
-    return HAS_OTHER_METHOD | MUST_MISS
+        return kind | HAS_CONTENT
+    return kind | HAS_OTHER_METHOD | MUST_MISS | (REMOVES if {"delete", "purge"} & set(words) else 0)
 
 
 def _status_code(label: str) -> int:
     if is_empty(label):
-        return 0
+        return 200
     if (match := _STATUS.fullmatch(label.strip())) is None:
         raise InputError(f"{shown(label)} is not an HTTP status such as 200; select another field for the status")
     return int(match["code"])
 
 
-def methods_and_statuses(kinds: Kinds) -> dict[str, NDArray]:
+def methods_and_statuses(kinds: Kinds, operations: NDArray[np.uint8] | None) -> dict[str, NDArray]:
     """Return the columns of a log whose responses a cache would treat like some kinds."""
     must_miss = kinds & MUST_MISS > 0
     has_status = [must_miss, kinds & IS_RANGE > 0, kinds & LACKS_BODY > 0, kinds & HAS_CONTENT > 0]
     is_post = must_miss & (kinds & HAS_OTHER_METHOD > 0)
     statuses = np.select([is_post, *has_status], [200, 500, 206, 304, 200], 204)
-    return {"operation": np.where(is_post, "POST", "GET"), "status": statuses}
+    is_delete = np.zeros(len(kinds), bool) if operations is None else operations & DELETES > 0
+    return {"operation": np.select([is_delete, is_post], ["DELETE", "POST"], "GET"), "status": statuses}
 
 
-def distinct_kinds(kinds: Kinds) -> Kinds:
-    """Return the kinds that occur."""
-    return np.flatnonzero(np.bincount(kinds)).astype(np.uint8)
-
-
-def is_http_log(kinds: Kinds, origin: Origin) -> bool:
-    """Return whether a log with some kinds is one of HTTP. GET is a command of Redis too, so the keys must be URLs."""
-    has_only_gets = (kinds & IS_SPELLED_GET).all()
-    return bool((kinds & SHOWS_HTTP).any() or (has_only_gets and _URL.search(origin.example_key)))
-
-
-def counted_as(kinds: Kinds, count: str, writes: Any) -> Kinds:
-    """Return the kinds under the option `count`, with which every request can hit, or only the reads count."""
+def counted_as(kinds: Kinds, count: str, writes: Any, keys: Any) -> Kinds:
+    """Return the kinds of a block with what its keys show, under the option `count`."""
+    step = max(len(kinds) // SAMPLED_KEYS, 1)
+    examples = np.asarray(getattr(keys, "iloc", keys)[::step]).tolist() if not (kinds[:1] & HAS_STATUS).any() else []
+    if 2 * sum(bool(_URL.search(shortened(key))) for key in examples) > len(examples):
+        kinds = kinds | np.uint16(IS_AMONG_PATHS)
     if count == "requests":
-        return kinds & ~np.uint8(MUST_MISS)
+        return np.where(kinds & REMOVES, kinds, kinds & ~np.uint16(MUST_MISS))
     if count == "reads" and writes is not None:
         return np.where(writes, kinds | (UNCOUNTED | MUST_MISS), kinds)
     return kinds
 
 
-class Uncacheable:
-    """Counts the requests of an HTTP log that a replay leaves out."""
+def count_kinds(kinds: Kinds) -> Ints:
+    """Return the number of requests of each kind."""
+    return np.bincount(kinds, minlength=KIND_COUNT)
 
-    def __init__(self, kinds: Kinds | None = None) -> None:
-        self.counts = np.zeros(KIND_COUNT, np.int64)
-        if kinds is not None:
-            self.add(kinds)
 
-    def add(self, kinds: Kinds) -> None:
-        """Take more requests, whether or not they can hit."""
-        self.counts += np.bincount(kinds, minlength=KIND_COUNT)
+def is_http_log(kind_counts: Ints) -> bool:
+    """Return whether a log is one of HTTP. A key-value cache has GET, PUT and DELETE too, but no paths as keys."""
 
-    @property
-    def kinds(self) -> Kinds:
-        """The kinds that have occurred."""
-        return np.flatnonzero(self.counts).astype(np.uint8)
+    def count_of(bits: int) -> int:
+        return int(kind_counts[np.arange(KIND_COUNT) & bits > 0].sum())
 
-    @property
-    def requests(self) -> int:
-        """The requests that cannot hit."""
-        return int(self.counts[np.arange(KIND_COUNT) & MUST_MISS > 0].sum())
+    requests = int(kind_counts.sum())
+    methods = count_of(SHOWS_HTTP | MAY_BE_HTTP)
+    has_paths = 2 * count_of(IS_AMONG_PATHS) > requests
+    if count_of(HAS_STATUS) or (has_paths and 2 * methods > requests and count_of(IS_COMMAND) <= count_of(SHOWS_HTTP)):
+        return True
+    return methods == requests and count_of(SHOWS_HTTP) > 0
 
-    @property
-    def misses(self) -> int:
-        """Those of them that count."""
-        return self.requests - int(self.counts[np.arange(KIND_COUNT) & UNCOUNTED > 0].sum())
 
-    def check_some_can_hit(self) -> None:
-        """Refuse a log whose curve would be 100% at every size."""
-        if self.requests and self.requests == self.counts.sum():
-            raise InputError(
-                "no request of the log can hit, because it has no GET or HEAD with a status below 500: if your cache "
-                'stores other responses, as for GraphQL, use --count requests (count="requests" in Python or a plan)'
-            )
+def http_operations(kinds: Kinds) -> NDArray[np.uint8]:
+    """Return the effects of the requests of an HTTP log."""
+    all_kinds = np.arange(KIND_COUNT)
+    effects = np.select([all_kinds & UNCOUNTED > 0, all_kinds & MUST_MISS > 0], [0, PASSES], GET)
+    return np.where(all_kinds & REMOVES, effects | DELETES, effects).astype(np.uint8)[kinds]
+
+
+class Uncacheable(NamedTuple):
+    """The `requests` of an HTTP log that look no key up, and the `misses` among them, which count."""
+
+    requests: int = 0
+    misses: int = 0
+
+    @classmethod
+    def of(cls, operations: NDArray[np.uint8], counts: Ints | None = None) -> Uncacheable:
+        """Count some operations, each of which can stand for several requests."""
+        masks = operations & COUNTS == 0, operations & PASSES > 0
+        return cls(*(int(mask.sum() if counts is None else counts[mask].sum()) for mask in masks))
+
+    @classmethod
+    def of_log(cls, kind_counts: Ints) -> Uncacheable:
+        """Count the requests of a whole log, and refuse it if none can hit."""
+        operations = http_operations(np.arange(KIND_COUNT, dtype=np.uint16))
+        check_some_can_hit(operations[kind_counts > 0])
+        return cls.of(operations, kind_counts)
+
+
+def check_some_can_hit(operations: NDArray[np.uint8]) -> None:
+    """Refuse an HTTP log whose curve would be 100% at every size."""
+    if not (operations & COUNTS).any():
+        raise InputError(
+            "no request of the log can hit, because it has no GET or HEAD with a cacheable status: if your cache "
+            'stores other responses, as for GraphQL, use --count requests (count="requests" in Python or a plan)'
+        )

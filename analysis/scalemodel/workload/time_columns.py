@@ -166,14 +166,15 @@ class TimeColumns:
             times = np.full(len(block[self.names[0]]), np.nan)
         return times if self._is_specified else self._gapless_times.of(times)
 
+    @property
+    def has_only_days(self) -> bool:
+        """Whether the clock begins with dates that have no time of day."""
+        times = self._first_times.get(self.names[0]) if len(self.names) == 1 else None
+        return times is not None and bool(_DAY_NAME.fullmatch(plain(self.names[0]))) and are_midnights(times)
+
     def check_fit_for_ttls(self) -> None:
-        """Warn if the clock has only whole days, and refuse numbers that can be days as well as seconds."""
-        if len(self.names) != 1 or (times := self._first_times.get(self.names[0])) is None:
-            return
-        name = self.names[0]
-        if _DAY_NAME.fullmatch(plain(name)) and are_midnights(times):
-            warn(f"keys expire too late, because the column {name!r} has only days: add a column 'timestamp'")
-        elif name in self._ambiguous_names and not str(name).isdecimal():  # a spreadsheet has a header
+        """Refuse numbers that can be days as well as seconds. A spreadsheet has a header."""
+        if len(self.names) == 1 and (name := self.names[0]) in self._ambiguous_names and not str(name).isdecimal():
             raise NeedsOption(
                 f"the log has TTLs, but the column {quoted(name)} is ambiguous (seconds, or the serial dates of a "
                 f"spreadsheet): rename it to '{plain(name)} (s)' or '{plain(name)} (days)'"

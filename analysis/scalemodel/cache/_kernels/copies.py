@@ -1,11 +1,17 @@
 """Cached copies over time: expiry, fetches in progress, and staleness after writes."""
 
+from functools import partial
+from heapq import heappop, heappush
+
 import numpy as np
 
 from scalemodel._base.jit import kernel
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
 from .parts import column
+from .served import COUNTS, DELETES, GET, STORES, note_ttl
+
+ABSENT, EXPIRED = -1, -2
 
 
 @kernel
@@ -50,86 +56,95 @@ def delayed(ids, times, fetch, rounding, objects, warmup, hit, state):
     return waited
 
 
-@interruptible
-def freshness(
-    ids, sizes, writes, times, objects, capacity, ttl, flush_after, stores, drops, holds, counts, sums, hit, control
-):
-    """Replay LRU with reads and writes. The cache `stores` a write, `drops` its copy, or `holds` the write back.
+@partial(interruptible, late=True, compile_time=4)
+def lru(ids, operations, writes, sizes, times, ttls, objects, capacity, resizes, max_age, flush_after, hit, control):
+    """Replay operations through an LRU cache, set ``hit`` for the reads that hit, and return an `LruReplay`'s figures.
 
-    ``counts`` int64[8] receives reads, read hits, stale hits, origin reads, origin writes, the maximum number of held
-    updates, the updates held at the end, and expired copies. ``sums`` float64[2] receives the total age of the copies
-    at hits, and the sum of held updates over all requests. ``hit`` bool[n] is set for reads that hit.
+    ``writes`` marks the changes of the data, which renew a copy or leave it stale. It can be a constant of length one,
+    as ``sizes``, ``times`` and ``ttls`` can. A logged TTL frees its copy at once, and ``max_age`` only at a request.
+    With a ``flush_after`` from 0 up, the cache holds its writes back.
     """
-    each = column(sizes)
-    held = np.ones(objects if each else 1, np.int64)
-    last = np.full(objects, -1, np.int32)
+    each_write, each_size, each_time, each_ttl = column(writes), column(sizes), column(times), column(ttls)
+    holds = flush_after >= 0
+    held = np.ones(objects if each_size else 1, np.int64)
+    last = np.full(objects, ABSENT, np.int32)
     fetched = np.zeros(objects)
-    written = np.full(objects, -1, np.int64)  # position of the last write, and of the last that the copy has
-    seen = np.full(objects, -1, np.int64)
+    is_stale = np.zeros(objects, np.bool_)
+    exists = np.zeros(objects, np.bool_)  # in a cache that evicts nothing
     dirty_since = np.full(objects, -1, np.int32)  # position of the first update held back
-    tail, flushed, occupied, dirty = 0, 0, 0, 0
+    ttl_of = np.full(objects if each_ttl else 0, np.inf)
+    read_ttl_of, expiry_of = ttl_of.copy(), ttl_of.copy()
+    expiries = [(np.inf, 0)]
+    tail, flushed, occupied, evictions, expired, stale_hits, flushes, dirty, max_dirty = 0, 0, 0, 0, 0, 0, 0, 0, 0
+    total_age, total_dirty = 0.0, 0.0
     for i in range(len(ids)):
         if must_stop(control, i):
             break
-        o, now = ids[i], times[i]
-        sums[1] += dirty  # after the request before
-        while flushed < i and times[flushed] + flush_after <= now:
-            late = ids[flushed]
-            if dirty_since[late] == flushed:
-                dirty_since[late] = -1
+        o, operation, is_write, now = np.int64(ids[i]), operations[i], writes[i & each_write], times[i & each_time]
+        while holds and flushed < i and times[flushed] + flush_after <= now:
+            if dirty_since[ids[flushed]] == flushed:
+                dirty_since[ids[flushed]] = -1
                 dirty -= 1
-                counts[4] += 1
+                flushes += 1
             flushed += 1
-        present = last[o] >= 0
-        if present and now - fetched[o] >= ttl and dirty_since[o] < 0:
-            counts[7] += 1
-            last[o] = -1
-            occupied -= held[o & each]
-            present = False
-        if writes[i]:
-            written[o] = i
-            if not holds:
-                counts[4] += 1
-            if drops:
-                if present:
-                    last[o] = -1
-                    occupied -= held[o & each]
-                continue
-            if not stores:
-                continue
+        while each_ttl and expiries[0][0] <= now:
+            time, due = heappop(expiries)
+            if expiry_of[due] == time:
+                exists[due] = False
+                if last[due] >= 0:
+                    last[due] = EXPIRED
+                    occupied -= held[due & each_size]
+        if last[o] >= 0 and now - fetched[o] >= max_age and dirty_since[o] < 0:
+            last[o] = EXPIRED
+            occupied -= held[o & each_size]
+        if last[o] == EXPIRED:
+            last[o] = ABSENT
+            expired += 1
+        is_cached, existed = last[o] >= 0, exists[o]
+        if is_cached and operation & COUNTS:
+            hit[i] = 1
+            stale_hits += is_stale[o]
+            total_age += now - fetched[o]
+        size = held[o & each_size] if is_cached and not resizes else sizes[i & each_size]
+        is_used = operation & (STORES | DELETES) > 0 or (existed and operation & COUNTS > 0)
+        if is_used and is_cached:
+            last[o] = ABSENT
+            occupied -= held[o & each_size]
+        if not is_used:
+            is_stale[o] |= is_write
+        elif operation & DELETES or size > capacity:
+            exists[o] = False
+            flushes += holds and is_write
         else:
-            counts[0] += 1
-            if present:
-                hit[i] = True
-                counts[1] += 1
-                counts[2] += written[o] > seen[o]
-                sums[0] += now - fetched[o]
-                last[o] = i
-                continue
-            counts[3] += 1
-        size = held[o & each] if present else sizes[i & each]
-        if size > capacity:
-            counts[4] += holds and writes[i]
-            continue
-        while not present and occupied + size > capacity:
-            victim = ids[tail]
-            if last[victim] == tail:
-                last[victim] = -1
-                occupied -= held[victim & each]
-                if dirty_since[victim] >= 0:
-                    dirty_since[victim] = -1
-                    dirty -= 1
-                    counts[4] += 1
-            tail += 1
-        if not present:
-            held[o & each] = size
+            while occupied + size > capacity:
+                victim = ids[tail]
+                if last[victim] == tail:
+                    last[victim] = ABSENT
+                    occupied -= held[victim & each_size]
+                    evictions += 1
+                    if holds and dirty_since[victim] >= 0:
+                        dirty_since[victim] = -1
+                        dirty -= 1
+                        flushes += 1
+                tail += 1
+            last[o], held[o & each_size], exists[o] = i, size, True
             occupied += size
-        last[o] = i
-        fetched[o] = now
-        seen[o] = written[o]
-        if holds and writes[i] and dirty_since[o] < 0:
-            dirty_since[o] = i
-            dirty += 1
-            counts[5] = max(counts[5], dirty)
-    sums[1] += dirty
-    counts[6] = dirty
+            if is_write or not is_cached:
+                fetched[o], is_stale[o] = now, False
+            if holds and is_write and dirty_since[o] < 0:
+                dirty_since[o] = i
+                dirty += 1
+                max_dirty = max(max_dirty, dirty)
+        total_dirty += dirty
+        if each_ttl:  # as in `served_distances`, but a read with a TTL also restarts it after an eviction
+            changes_ttl = note_ttl(o, operation, ttls[i], ttl_of, read_ttl_of)
+            has_fill_ttl = operation == GET and ttls[i] < np.inf
+            restarts_ttl = (changes_ttl and (is_used or not is_write)) or (has_fill_ttl and not is_cached)
+            if exists[o] and (not existed or restarts_ttl):
+                expiry_of[o] = now + ttl_of[o] if changes_ttl or operation & COUNTS else np.inf
+                if expiry_of[o] <= times[-1]:
+                    heappush(expiries, (expiry_of[o], o))
+    resident = 0
+    for position in last:
+        resident += position >= 0
+    return resident, occupied, evictions, expired, stale_hits, total_age, flushes, total_dirty, max_dirty, dirty

@@ -24,6 +24,8 @@ from ....errors import InputError, InputTypeError, prefixed
 from ....latency import Latency
 from ....latency.data import is_from_scipy, latency_of
 from ....topology import Topology
+from ....workload import traced
+from ....workload.operations import DELETES
 from ....workload.traced import Recording, first_rows
 from ...history.reading import IN_MEMORY
 from ..tables.observed import SAMPLED_KINDS
@@ -173,44 +175,45 @@ def _nodes(value: Any, key: str) -> HeldData:
 
 
 def _trace(value: Any, key: str) -> HeldData:
+    count = value.get("count", "auto") if isinstance(value, Mapping) else "auto"
     if isinstance(value, Mapping):
         value = _with_named_columns(value, key)
-    if isinstance(value, Columns):
-        requests = value.counting("auto")
-    elif isinstance(value, Trace):
-        requests = Columns(
-            keys=value.names[value.ids],
-            sizes=value.sizes if value._sent_sizes is None else value._sent_sizes,
-            writes=value.writes,
-            operations=value.operations,
-            responses=value._responses,
-            origin=value.origin,
-        )
-    else:
-        requests = requests_in(value, key).counting("auto")
+    if isinstance(value, Trace) and count != "auto":
+        raise InputError(f"{key}.count does not apply to a Trace: pass count= where you create or read it")
+    if not isinstance(value, Columns | Trace):
+        value = requests_in(value, key)
     with prefixed(f"{key}: "):
-        rows, complete = first_rows([requests])
+        if isinstance(value, Trace):
+            complete = value.requests <= traced.MAX_REQUESTS
+            rows = value if complete else value.take(slice(traced.MAX_REQUESTS))
+        else:
+            rows, complete = first_rows([value.counting(count)])
         recording = Recording._of_rows("'trace in memory'", rows, complete)
+    digest = _trace_digest(rows, recording.trace)
     if recording.trace.ids is rows.ids:
-        return HeldData("trace in memory", _trace_digest(rows), recording)
-    return SortedLog("trace in memory", _trace_digest(rows), recording, _trace_digest(recording.trace))
+        return HeldData("trace in memory", digest, recording)
+    return SortedLog("trace in memory", digest, recording, _trace_digest(recording.trace, recording.trace))
 
 
-def _trace_digest(trace: Trace) -> str:
-    """Return the digest of some requests."""
+def _trace_digest(trace: Trace, replayed: Trace) -> str:
+    """Return the digest of some requests, and of those effects in their replay that these do not show."""
     digest = hashlib.sha256(ascii(trace.names.tolist()).encode())
     for column in (trace.ids, None if trace.sizes is None else np.maximum(trace.sizes, 1), trace.writes):
         digest.update(b"none" if column is None else column.data)
-    for http_column in (trace._responses, trace._sent_sizes):
-        digest.update(b"" if http_column is None else http_column.data)
+    has_effects = replayed._reads is not None and (
+        replayed._responses is None or (replayed._rows.operations & DELETES).any()
+    )
+    effects = replayed.operations if has_effects else None
+    for column in (trace._responses, trace._sent_sizes, effects, replayed.times, replayed.ttls):
+        digest.update(b"" if column is None else column.data)
     return digest.hexdigest()
 
 
 def _with_named_columns(table: Mapping[str, Any], key: str) -> Any:
     """Return the data of a table with `file`, or the requests in its named columns. Other keys describe only files."""
-    role_names = ("key", "time", "size", "operation", "status")
+    role_names = ("key", "time", "size", "operation", "status", "ttl")
     for name in table:
-        _check.known(name, ("file", "column", *role_names), f"key {_check.quoted(name)} for data in {key}")
+        _check.known(name, ("file", "column", "count", *role_names), f"key {_check.quoted(name)} for data in {key}")
     frame = table["file"]
     if "column" in table and _check.is_frame(frame):
         if "key" in table:
@@ -224,7 +227,7 @@ def _with_named_columns(table: Mapping[str, Any], key: str) -> Any:
     if not _check.is_frame(frame):
         raise InputError(f"{key}.{next(iter(roles))} names a column, but {key}.file is no DataFrame: remove it")
     with prefixed(f"{key}: "):
-        return frame_columns(frame, named_fields(roles), with_ttls=False)
+        return frame_columns(frame, named_fields(roles))
 
 
 def _latency(latency: Latency, key: str) -> HeldData:

@@ -110,10 +110,16 @@ class PlanWriter:
             rows = trace.to_frame()
             if trace._responses is not None:
                 sizes = {} if trace._sent_sizes is None else {"size_bytes": trace._sent_sizes}
-                rows = rows.assign(**sizes, **methods_and_statuses(trace._responses))
+                rows = rows.assign(**sizes, **methods_and_statuses(trace._responses, trace.operations))
             self._data[file] = rows.to_csv(index=False, lineterminator="\n")
-            if trace._responses is not None:
-                return {"file": file.name, "status": "status"}
+            options = {} if trace._responses is None else {"status": "status"}
+            options |= (
+                {}
+                if trace.origin.count_option == "auto" or trace.writes is None
+                else {"count": trace.origin.count_option}
+            )
+            if options:
+                return {"file": file.name, **options}
         return file.name
 
 

@@ -1,0 +1,202 @@
+"""A curve, `simulate`, a cluster's plan and a system's plan have the hits of one plain replay of a log."""
+
+import numpy as np
+import pandas as pd
+import pytest
+from reference.cache import server_misses
+
+from scalemodel import Plan, read_plan
+from scalemodel.cache import Trace, delayed_hits, miss_ratio_curve, read_lru_curve, simulate
+from scalemodel.errors import InputError
+from scalemodel.plan.cluster_model.state.state import Model
+
+COMMANDS = {
+    "cache": {"get": 12, "set": 3, "del": 2, "add": 1, "incr": 1, "expire": 1, "pttl": 1},
+    "http": {"GET": 12, "POST": 4, "DELETE": 1, "PURGE": 1},
+}
+
+
+def cluster_with(trace, cache, rate=1000, **workload):
+    workload |= {"rate": rate, "trace": trace}
+    return Plan.of(workload=workload, cluster={"nodes": 3, "capacity": 50_000}, cache=cache)
+
+
+def cluster_hits(plan):
+    return Model(plan.design, plan.workload).hits(plan.workload.load.mean()).hit_ratio
+
+
+def system_with(trace, cache, **settings):
+    part = {"nodes": 2, "latency": "1 ms", "capacity": 90_000}
+    return Plan.of(
+        requests={"page": {"rate": 1000, "service": "web"}},
+        services={"web": part | {"calls": ["hot"]}, "db": part},
+        caches={"hot": part | {"calls": ["db"], "hits": {"trace": trace, **cache}} | settings},
+    )
+
+
+def system_hits(plan):
+    return plan.system.parts["hot"].hits
+
+
+def saved(log, folder):
+    log.to_csv(folder / "log.csv", index=False)
+    return str(folder / "log.csv")
+
+
+def random_log(kind, seed, rows=300):
+    random = np.random.default_rng(seed)
+    operations = random.choice(list(COMMANDS[kind]), rows, p=random.dirichlet(list(COMMANDS[kind].values())))
+    keys = random.zipf(1.2, rows) % 25
+    sizes = 10 * random.integers(1, 50, rows)
+    has_ttl = [False, np.isin(operations, ["set", "expire", "GET"]), True][seed % 3]
+    return pd.DataFrame(
+        {
+            "time": np.cumsum(random.integers(0, 3, rows)),
+            "op": operations,
+            "key": [f"/p/{key}" for key in keys],
+            "size": sizes if kind == "cache" else sizes[keys],
+            "ttl": random.choice([0, 5, 20, 90], rows) * has_ttl,
+        }
+    )
+
+
+@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("kind", COMMANDS)
+def test_all_four_have_the_hits_of_a_plain_replay(tmp_path, kind, seed):
+    log = random_log(kind, seed)
+    path = saved(log, tmp_path)
+    in_server = log.assign(size=log["size"] * 11 // 10 + 120)
+    by, size = ("bytes", 900 + 400 * seed) if seed % 2 else ("objects", 2 + 2 * seed)
+    commands = log["op"].replace({"GET": "get", "DELETE": "del", "PURGE": "del"})
+    rows = in_server.assign(op=commands, size=in_server["size"] if by == "bytes" else 1).to_numpy().tolist()
+    reads = int((commands == "get").sum())
+    hits = reads - server_misses(size, rows)
+    assert 0 < hits < reads
+    cache = {by: f"{size} B" if by == "bytes" else size}
+    for count in ("auto", "reads"):
+        counted = len(log) if (kind, count) == ("http", "auto") else reads
+        trace = Trace(in_server, count=count)
+        hit_ratios = [
+            1 - miss_ratio_curve(trace, by=by, sizes=[size]).at(size),
+            simulate(trace, "lru", size, by).hit_ratio,
+            system_hits(system_with({"file": path, "count": count}, cache)),
+        ]
+        assert hit_ratios == pytest.approx([hits / counted] * 3)
+    assert cluster_hits(cluster_with(path, cache, read_fraction=1)) == pytest.approx(hits / reads)
+    writes = "write-through" if kind == "cache" else "write-around"
+    assert cluster_hits(cluster_with(path, cache | {"writes": writes})) == pytest.approx(hits / reads)
+
+
+@pytest.mark.parametrize("policy", ["fifo", "s3fifo"])
+@pytest.mark.parametrize("kind", COMMANDS)
+def test_all_four_have_the_same_estimate_for_other_policies(tmp_path, kind, policy):
+    table = {"file": saved(random_log(kind, 1), tmp_path), "count": "reads"}
+    trace = Trace.read(table["file"], count="reads")
+    cache = {"objects": 12, "policy": policy}
+    hit_ratios = cluster_hits(cluster_with(table, cache)), system_hits(system_with(table, cache))
+    curve = miss_ratio_curve(trace, policy=policy, sizes=[12])
+    assert [*hit_ratios, 1 - curve.at(12)] == pytest.approx([simulate(trace, policy, 12).hit_ratio] * 3)
+
+
+@pytest.fixture(scope="module")
+def reads():
+    """Each of 800 keys has 0.75 reads per TTL of 30 s, so 1 / 1.75 of the reads miss."""
+    random = np.random.default_rng(0)
+    return pd.DataFrame({"time": np.arange(20_000) / 20, "op": "get", "key": random.integers(800, size=20_000)})
+
+
+@pytest.fixture(scope="module")
+def fills(reads):
+    stores = reads[simulate(reads, "lru", 800, ttl=30).hit == 0].assign(op="set", ttl=30)
+    return pd.concat([reads, stores]).sort_index(kind="stable")
+
+
+def test_the_ttls_of_a_log_expire_at_its_own_times(fills, tmp_path):
+    path = saved(fills, tmp_path)
+    cache = {"objects": 1000}
+    expected = simulate(fills, "lru", 1000).hit_ratio
+    assert 1 - expected == pytest.approx(1 / 1.75, abs=0.01)
+    for trace in (path, fills, Trace(fills)):
+        assert system_hits(system_with(trace, cache)) == pytest.approx(expected)
+        assert cluster_hits(cluster_with(trace, cache, rate=10_000)) == pytest.approx(expected)
+    assert cluster_hits(cluster_with(path, cache, rate=5, read_fraction=1)) == pytest.approx(expected)
+    assert cluster_with(fills, cache) != cluster_with(fills.assign(ttl=fills["ttl"] * 2), cache)
+    copy = read_plan(cluster_with(fills, cache).to_toml(tmp_path / "plan.toml"))
+    assert cluster_hits(copy) == pytest.approx(expected)
+
+
+def test_a_ttl_beside_a_get_applies_when_it_fills_the_key(reads, tmp_path):
+    path = saved(reads.assign(ttl=30), tmp_path)
+    for size in (300, 800):
+        expected = simulate(reads, "lru", size, ttl=30).miss_ratio  # there, an expired copy keeps its space
+        assert miss_ratio_curve(Trace.read(path), sizes=[size]).at(size) == pytest.approx(expected, abs=0.02)
+    curve = read_lru_curve(path)
+    assert (curve.method, curve.count, curve.at(800)) == ("estimated", "requests", pytest.approx(expected))
+
+
+def test_the_ttl_of_a_plan_replaces_those_of_its_log(reads, tmp_path):
+    cache = {"objects": 1000, "ttl": 2}
+    expected = simulate(reads, "lru", 1000, ttl=100).hit_ratio  # 2,000 requests in both
+    for log in (reads.assign(ttl=30), reads.assign(ttl=30).drop(columns="time"), reads.assign(ttl="PT30S")):
+        assert cluster_hits(cluster_with(saved(log, tmp_path), cache)) == pytest.approx(expected)
+
+
+@pytest.mark.parametrize("columns", [{"ttl": 30}, {"ttl": 30, "date": "2026-03-02"}, {"ttl": "PT30S", "time": 0}])
+def test_a_cache_that_needs_unusable_ttls_is_refused(reads, tmp_path, columns):
+    path = saved(reads[:99].drop(columns="time").assign(**columns), tmp_path)
+    for plan_with in (cluster_with, system_with):
+        with pytest.raises(InputError, match=r"trace: .*TTL"):
+            plan_with(path, {"objects": 50})
+    assert Plan.of(workload={"rate": 9, "trace": path}, cluster={"nodes": 3, "capacity": 99}).evaluate().holds
+
+
+def test_the_writes_of_a_plan_invalidate_beside_the_fills_of_its_log(reads):
+    stores = reads[simulate(reads, "lru", 800).hit == 0].assign(op="set")
+    log = pd.concat([reads, stores]).sort_index(kind="stable")
+    hit_ratios = [cluster_hits(cluster_with(trace, {"objects": 800}, read_fraction=0.8)) for trace in (reads, log)]
+    assert hit_ratios == pytest.approx([0.8 * 0.96] * 2, abs=0.015)
+
+
+def test_updates_follow_the_write_strategy_of_a_cluster():
+    log = pd.DataFrame({"key": "a", "op": ["set", "get", "get"] * 50})
+    caches = {"objects": 1}, {"objects": 1, "writes": "write-through"}
+    assert [cluster_hits(cluster_with(log, cache)) for cache in caches] == pytest.approx([0.5, 1])
+
+
+def test_each_node_of_a_cache_misses_after_a_delete_or_an_expiry(fills):
+    deletes = pd.DataFrame({"key": "a", "op": ["get", "set", "del"] * 50})
+    assert system_hits(system_with(deletes, {"objects": 8}, routing="random", nodes=4)) == 0
+    hit_ratio = system_hits(system_with(fills, {"objects": 4000}, routing="random", nodes=4))
+    assert hit_ratio == pytest.approx(1 - 1 / (1 + 0.75 / 4), abs=0.03)
+
+
+def test_a_post_reaches_the_origin_once(tmp_path):
+    log = pd.DataFrame({"key": ["/a"] * 7 + ["/cart"] * 3, "op": ["GET"] * 7 + ["POST"] * 3}).loc[np.arange(1000) % 10]
+    path = saved(log, tmp_path)
+    system = system_with(path, {"objects": 5})
+    assert system_hits(system) == pytest.approx(0.699)
+    assert 'hits.trace.count = "reads"' in " ".join(str(system.evaluate()).split())
+    routed = system_with({"file": log, "count": "reads"}, {"objects": 5})
+    for plan in (routed, read_plan(routed.to_toml(tmp_path / "plan.toml"))):
+        assert system_hits(plan) == pytest.approx(699 / 700)
+    cluster = cluster_with(path, {"objects": 5})
+    assert (cluster.workload.read_fraction, cluster_hits(cluster)) == pytest.approx((0.7, 699 / 700))
+
+
+def test_every_figure_of_a_replay_counts_only_the_reads():
+    operations = ["get", "set", "get", "pttl", "set", "get", "get", "del", "get"]
+    log = pd.DataFrame({"key": list("aaaabbaaa"), "op": operations, "size": 10, "time": range(9)})
+    replay = simulate(log.assign(ttl=[0, 3, *[0] * 7]), "lru", 2, window=3)
+    assert (replay.requests, replay.hits, replay.expired, replay.resident, replay.evictions) == (5, 2, 1, 2, 0)
+    assert (replay.bytes_requested, replay.bytes_missed, replay.miss_trace().times.tolist()) == (50, 30, [0, 6, 8])
+    np.testing.assert_allclose(replay.windows()[["requests", "miss_ratio"]], [[2, 0.5], [1, 0], [2, 1]])
+    assert delayed_hits(replay, 0.5).fetches == 3
+
+
+def test_a_streamed_log_can_have_its_first_delete_in_a_later_batch(tmp_path, monkeypatch):
+    monkeypatch.setattr("scalemodel.workload.formats.BLOCK_RECORDS", 50)
+    log = random_log("http", 0)
+    log.loc[:149, "op"] = "GET"
+    log.to_parquet(tmp_path / "log.parquet")
+    sizes = [1, 3, 9, 25]
+    assert read_lru_curve(tmp_path / "log.parquet", part=50).at(sizes) == pytest.approx(miss_ratio_curve(log).at(sizes))
