@@ -200,3 +200,18 @@ def test_a_streamed_log_can_have_its_first_delete_in_a_later_batch(tmp_path, mon
     log.to_parquet(tmp_path / "log.parquet")
     sizes = [1, 3, 9, 25]
     assert read_lru_curve(tmp_path / "log.parquet", part=50).at(sizes) == pytest.approx(miss_ratio_curve(log).at(sizes))
+
+
+@pytest.mark.parametrize("share", [0.3, 0.5, 1])
+@pytest.mark.parametrize("operations", [("GET", "SET"), ("SELECT", "UPDATE")])
+def test_an_update_after_a_read_invalidates_its_key(reads, operations, share):
+    read, write = operations
+    updates = reads.sample(frac=share, random_state=0).assign(op=write)
+    log = pd.concat([reads.assign(op=read), updates]).sort_index(kind="stable")
+    assert cluster_hits(cluster_with(log, {"objects": 800})) == pytest.approx(0.96 * (1 - share), abs=0.01)
+
+
+def test_the_fills_after_evictions_invalidate_nothing(reads):
+    replay = simulate(reads, "lru", 600)
+    log = pd.concat([reads, reads[replay.hit == 0].assign(op="set")]).sort_index(kind="stable")
+    assert cluster_hits(cluster_with(log, {"objects": 600})) == pytest.approx(replay.hit_ratio, abs=0.01)

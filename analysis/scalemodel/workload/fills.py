@@ -3,7 +3,7 @@
 import numpy as np
 from numpy.typing import NDArray
 
-from .._base.arrays import Bools
+from .._base.arrays import Bools, Ints
 from .operations import COUNTS, FOREIGN, SET, STORES
 
 EXAMINED_REQUESTS = 50_000
@@ -18,6 +18,12 @@ This is an assumption.
 MIN_FILLS = 5
 MIN_FILLS_PER_WRITE = 0.5
 """Both limits are assumptions. They lie well above chance: of independent writes, at most a tenth look like fills."""
+
+MIN_FILL_EXCESS = 0.5
+"""The share of the certain misses that a write follows, less that of the other reads. This is an assumption.
+
+It is 0 for updates, and 1 for the fills of a cache that starts empty and evicts nothing.
+"""
 
 
 def is_cache_log(ids: NDArray[np.integer], operations: NDArray[np.uint8]) -> bool:
@@ -45,19 +51,32 @@ def fill_share(ids: NDArray[np.integer], operations: NDArray[np.uint8]) -> float
     return float(is_store.mean()) if _are_fills(ids[is_use], is_store[is_use]) else 0.0
 
 
-def fills_among(ids: NDArray[np.integer], writes: Bools, misses: Bools | None = None) -> Bools:
-    """Return which writes follow a read of their key closely, or follow one that is known to be among the `misses`."""
-    positions = np.argsort(ids, kind="stable")  # the requests of each key, in their order
-    is_write = writes[positions]
-    is_repeat = np.diff(ids[positions], prepend=-1) == 0
-    pauses = np.where(is_repeat, np.diff(positions, prepend=0), len(positions))
-    follows_miss = MIN_PAUSE_RATIO * pauses[1:] <= pauses[:-1]
-    if misses is not None:
-        follows_miss |= misses[positions[:-1]] & is_repeat[1:]
+def fills_among(ids: NDArray[np.integer], writes: Bools, misses: Bools) -> Bools:
+    """Return which writes are fills, given the requests that miss in every cache.
+
+    An update also follows a read of its key, but whether or not that read missed. A log of such updates has no fills.
+    """
+    reads, next_writes, is_close = _reads_and_next_writes(ids, writes)
+    is_followed = np.zeros(len(ids), bool)
+    is_followed[reads] = True
+    share_of_misses, share_of_others = (
+        is_followed[group].sum() / max(group.sum(), 1) for group in (~writes & misses, ~writes & ~misses)
+    )
     is_fill = np.zeros(len(ids), bool)
-    is_fill[positions[1:]] = is_write[1:] & ~is_write[:-1] & follows_miss
+    is_fill[next_writes[is_close | misses[reads]]] = share_of_misses - share_of_others > MIN_FILL_EXCESS
     return is_fill
 
 
 def _are_fills(ids: NDArray[np.integer], writes: Bools) -> bool:
-    return bool(fills_among(ids, writes).sum() >= max(MIN_FILLS, MIN_FILLS_PER_WRITE * writes.sum()))
+    *_, is_close = _reads_and_next_writes(ids, writes)
+    return bool(is_close.sum() >= max(MIN_FILLS, MIN_FILLS_PER_WRITE * writes.sum()))
+
+
+def _reads_and_next_writes(ids: NDArray[np.integer], writes: Bools) -> tuple[Ints, Ints, Bools]:
+    """Return the positions of the reads whose key is next written, those of the writes, and which follow closely."""
+    positions = np.argsort(ids, kind="stable")  # the requests of each key, in their order
+    is_write = writes[positions]
+    is_repeat = np.diff(ids[positions], prepend=-1) == 0
+    pauses = np.where(is_repeat, np.diff(positions, prepend=0), len(positions))
+    pairs = np.flatnonzero(is_write[1:] & ~is_write[:-1] & is_repeat[1:])
+    return positions[pairs], positions[pairs + 1], MIN_PAUSE_RATIO * pauses[pairs + 1] <= pauses[pairs]
