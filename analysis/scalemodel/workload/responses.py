@@ -60,7 +60,7 @@ _STATUS = re.compile(r"(?:\w+/)?(?P<code>\d{3}|0|-1)(?:\.0)?(?: \D+)?")
 _URL = re.compile(r"(?:^| )(?:https?:/|[\w-]+(?:\.[\w-]+)+(?::\d+)?)?/")
 
 _OTHER_METHODS = re.compile(
-    "GET|PUT|DELETE|PATCH|OPTIONS|TRACE|CONNECT|PURGE|PROP(FIND|PATCH)|MKCOL|COPY|MOVE|(UN)?LOCK|"
+    "GET|PUT|DELETE|PATCH|OPTIONS|TRACE|CONNECT|PURGE|PROP(FIND|PATCH)|MKCOL|COPY|MOVE|(UN)?LOCK|REPORT|SEARCH|"
 )
 """Those of RFC 9110, of caches and of WebDAV. A missing method is a GET."""
 
@@ -148,7 +148,10 @@ def is_http_log(kind_counts: Ints) -> bool:
     has_paths = 2 * count_of(IS_AMONG_PATHS) > requests
     if count_of(HAS_STATUS) or (has_paths and 2 * methods > requests and count_of(IS_COMMAND) <= count_of(SHOWS_HTTP)):
         return True
-    return methods == requests and count_of(SHOWS_HTTP) > 0
+    has_other_commands = kind_counts[
+        np.arange(KIND_COUNT) & (IS_COMMAND | SHOWS_HTTP | MAY_BE_HTTP) == IS_COMMAND
+    ].any()
+    return 2 * methods > requests and count_of(SHOWS_HTTP) > 0 and not has_other_commands
 
 
 def http_operations(kinds: Kinds) -> NDArray[np.uint8]:
