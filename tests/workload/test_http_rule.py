@@ -251,3 +251,12 @@ def test_errors_do_not_hit_in_a_plan(tmp_path, cache):
     assert plan.workload.read_fraction == 0.75
     hits = replayed_hits(plan.workload.popularity, 50, read_fraction=0.75, **cache)
     assert hits.hit_ratio == pytest.approx(199 / 300)
+
+
+def test_puts_that_fill_the_misses_of_paths_are_the_log_of_a_cache(tmp_path):
+    reads = pd.DataFrame({"key": [f"/p/{row % 50}" for row in range(500)], "op": "GET"})
+    for puts, expected in ((reads[:50], (500, 50)), (reads[:50].set_axis(range(125, 175)), (550, 100))):
+        log = pd.concat([reads, puts.assign(op="PUT")]).sort_index(kind="stable")
+        log.to_csv(tmp_path / "log.csv", index=False)
+        for curve in (miss_ratio_curve(log), read_lru_curve(tmp_path / "log.csv")):
+            assert (curve.requests, curve.misses[-1]) == expected

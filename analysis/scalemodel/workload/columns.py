@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
+lazy import pandas as pd
 lazy import pyarrow.compute as pc
 
 from .._base.arrays import Floats
@@ -13,9 +14,10 @@ from .._base.check import array_of, one_of, seconds, truths
 from .._base.mapping import without_none
 from .._io.encoding import NotUtf8
 from ..errors import InputError, InputTypeError
-from .operations import FOREIGN, GET, SET, SETS_TTL, effect_of, ignored_among, side_of, without_namespaces
+from .fills import EXAMINED_REQUESTS, has_fills
+from .operations import FOREIGN, GET, SET, SETS_TTL, SHARED, effect_of, ignored_among, side_of, without_namespaces
 from .origin import Origin
-from .responses import counted_as, kind_of_method
+from .responses import HAS_STATUS, IS_AMONG_PATHS, are_paths, counted_as, kind_of_method
 
 
 class ReadAgain(Exception):
@@ -102,10 +104,21 @@ class Columns(NamedTuple):
             operations = np.where(writes, SET, GET).astype(np.uint8) | FOREIGN
         if count != "auto" and operations is not None:
             operations = operations % FOREIGN if count == "reads" else None
-        responses = None if self.responses is None else counted_as(self.responses, count, self.writes, self.keys)
+        responses = self.responses
+        if responses is not None:
+            if not (responses[:1] & HAS_STATUS).any() and are_paths(self.keys) and not self._fills_with_puts():
+                responses = responses | np.uint16(IS_AMONG_PATHS)
+            responses = counted_as(responses, count, self.writes)
         return self._replace(
             operations=operations, responses=responses, origin=self.origin._replace(count_option=count)
         )
+
+    def _fills_with_puts(self) -> bool:
+        """Return whether PUTs fill the misses, as in the log of a cache whose keys are paths."""
+        if not (self.operations == SET | SHARED).any():
+            return False
+        ids, _ = pd.factorize(np.asarray(getattr(self.keys, "iloc", self.keys)[:EXAMINED_REQUESTS]))
+        return has_fills(ids, self.operations)
 
     @property
     def has_ttls(self) -> bool:

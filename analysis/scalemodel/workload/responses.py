@@ -39,7 +39,7 @@ MAY_BE_HTTP = 128
 REMOVES = 256
 HAS_STATUS = 512
 IS_AMONG_PATHS = 1024
-"""Most keys of its block are paths or URLs."""
+"""Most keys of its block are paths or URLs, and its PUTs are no fills."""
 IS_COMMAND = 2048
 """Its operation suggests another protocol, as SET does beside the URLs of a page cache."""
 
@@ -119,12 +119,14 @@ def methods_and_statuses(kinds: Kinds, operations: NDArray[np.uint8] | None) -> 
     return {"operation": np.select([is_delete, is_post], ["DELETE", "POST"], "GET"), "status": statuses}
 
 
-def counted_as(kinds: Kinds, count: str, writes: Any, keys: Any) -> Kinds:
-    """Return the kinds of a block with what its keys show, under the option `count`."""
-    step = max(len(kinds) // SAMPLED_KEYS, 1)
-    examples = np.asarray(getattr(keys, "iloc", keys)[::step]).tolist() if not (kinds[:1] & HAS_STATUS).any() else []
-    if 2 * sum(bool(_URL.search(shortened(key))) for key in examples) > len(examples):
-        kinds = kinds | np.uint16(IS_AMONG_PATHS)
+def are_paths(keys: Any) -> bool:
+    """Return whether most keys of a block are paths or URLs."""
+    examples = np.asarray(getattr(keys, "iloc", keys)[:: max(len(keys) // SAMPLED_KEYS, 1)]).tolist()
+    return 2 * sum(bool(_URL.search(shortened(key))) for key in examples) > len(examples)
+
+
+def counted_as(kinds: Kinds, count: str, writes: Any) -> Kinds:
+    """Return the kinds under the option `count`, with which every request can hit, or only the reads count."""
     if count == "requests":
         return np.where(kinds & REMOVES, kinds, kinds & ~np.uint16(MUST_MISS))
     if count == "reads" and writes is not None:
