@@ -260,3 +260,10 @@ def test_puts_that_fill_the_misses_of_paths_are_the_log_of_a_cache(tmp_path):
         log.to_csv(tmp_path / "log.csv", index=False)
         for curve in (miss_ratio_curve(log), read_lru_curve(tmp_path / "log.csv")):
             assert (curve.requests, curve.misses[-1]) == expected
+
+
+@pytest.mark.parametrize(("status", "hit"), [(200, 0), (204, 0), (403, 1), (405, 1), (503, 1)])
+@pytest.mark.parametrize("method", ["DELETE", "PURGE"])
+def test_a_rejected_delete_removes_nothing(tmp_path, method, status, hit):
+    path = saved(tmp_path, [access_line("/a", 9), access_line("/a", 9, status, method), access_line("/a", 9)])
+    assert simulate(Trace.read(path), "lru", 1).hit.tolist() == [0, 0, hit]

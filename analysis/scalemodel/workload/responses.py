@@ -1,7 +1,8 @@
 """What the method and the status of each request mean to an HTTP cache, in a log of any format.
 
 Only a GET or a HEAD can hit, and only with a status that RFC 9110 calls cacheable by default, or with a 304. Any other
-request counts as a miss, because the client got no cached copy. A DELETE or a PURGE also removes its key.
+request counts as a miss, because the client got no cached copy. A DELETE or a PURGE also removes its key, unless it
+has an error status.
 """
 
 import re
@@ -73,6 +74,7 @@ def response_kinds(methods: Any, statuses: Any) -> Kinds:
     codes = _by_label(statuses, _status_code)
     lacks_content = (codes > 0) & (codes != 200) & (codes != 206)
     kinds = np.where(lacks_content, kinds & ~HAS_CONTENT, kinds)
+    kinds = np.where(codes >= 400, kinds & ~REMOVES, kinds)
     kinds |= IS_RANGE * (codes == 206) | LACKS_BODY * (codes == 304) | MUST_MISS * ~np.isin(codes, CACHEABLE_STATUSES)
     return (kinds | SHOWS_HTTP | HAS_STATUS).astype(np.uint16)
 
