@@ -215,3 +215,21 @@ def test_the_fills_after_evictions_invalidate_nothing(reads):
     replay = simulate(reads, "lru", 600)
     log = pd.concat([reads, reads[replay.hit == 0].assign(op="set")]).sort_index(kind="stable")
     assert cluster_hits(cluster_with(log, {"objects": 600})) == pytest.approx(replay.hit_ratio, abs=0.01)
+
+
+@pytest.mark.parametrize("columns", [{"ttl": "PT30S", "time": 0}, {"ttl": 30, "date": "2026-03-02"}])
+def test_a_plan_accepts_unusable_ttls_that_it_does_not_need(tmp_path, columns):
+    log = pd.DataFrame({"key": "a", "op": ["UPDATE", "SELECT", "SELECT"] * 3} | columns)
+    assert cluster_hits(cluster_with(saved(log, tmp_path), {"objects": 1})) == pytest.approx(0.5)
+    table = {"file": saved(log.assign(op=["set", "get", "get"] * 3), tmp_path), "ttl": "ttl"}
+    assert cluster_hits(cluster_with(table, {"objects": 1, "ttl": 9})) == pytest.approx(0.5)
+
+
+def test_no_curve_of_all_requests_has_the_ttls_of_the_log(tmp_path):
+    path = saved(pd.DataFrame({"key": "/a", "op": "GET", "time": range(0, 90, 9), "life": 5}), tmp_path)
+    for count, misses in (("auto", 10), ("requests", 1)):
+        curves = (
+            read_lru_curve(path, ttl="life", count=count),
+            miss_ratio_curve(Trace.read(path, ttl="life", count=count)),
+        )
+        assert [curve.misses[-1] for curve in curves] == [misses] * 2

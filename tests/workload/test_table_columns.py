@@ -7,7 +7,7 @@ import pandas as pd
 import pytest
 from reference.cache import server_misses
 
-from scalemodel.cache import che_curve, compare_curves, miss_ratio_curve, read_lru_curve, simulate
+from scalemodel.cache import che_curve, compare_curves, freshness, miss_ratio_curve, read_lru_curve, simulate
 from scalemodel.errors import InputError, InputTypeError
 from scalemodel.placement import HashRing, balance_report
 from scalemodel.workload import Empirical, Trace, count_keys, formats
@@ -117,12 +117,28 @@ def test_serial_dates_of_a_spreadsheet_let_keys_expire(tmp_path):
         assert route().misses.tolist() == misses_in_a_server(LOG)
 
 
+@pytest.mark.parametrize("reason", ["only days", "unknown unit"])
+def test_unusable_ttls_only_draw_a_warning_where_nothing_needs_them(reason, tmp_path):
+    log = UNUSABLE_TTLS[reason]
+    log.to_csv(tmp_path / "log.csv", index=False)
+    plain_log = log.drop(columns="ttl")
+    with pytest.warns(UserWarning, match="expire"):
+        trace = Trace.read(tmp_path / "log.csv")
+    assert freshness(trace, 4).hits == freshness(plain_log, 4).hits
+    curve, plain_curve = (miss_ratio_curve(requests, ttl=9) for requests in (trace, plain_log))
+    assert (curve.title, curve.misses.tolist()) == (plain_curve.title, plain_curve.misses.tolist())
+    with pytest.warns(UserWarning, match="expire"):
+        curve = miss_ratio_curve(log.assign(op=np.where(OPERATIONS == "set", "UPDATE", "SELECT")))
+    assert curve.misses.tolist() == miss_ratio_curve(KEYS.to_numpy()).misses.tolist()
+
+
+@pytest.mark.filterwarnings("ignore:.*expire")
 @pytest.mark.parametrize("reason", ["no times", "only days", "operation that sets one", "unknown unit"])
 def test_ttls_that_cannot_be_applied_are_refused(reason, tmp_path):
     for route in routes_of(UNUSABLE_TTLS[reason], tmp_path):
-        with pytest.raises(InputError, match=r"the log has TTLs|is not a TTL"):
+        with pytest.raises(InputError, match="the log has TTLs"):
             route()
-    with pytest.raises(InputError, match=r"the log has TTLs|is not a TTL"):
+    with pytest.raises(InputError, match="the log has TTLs"):
         compare_curves(UNUSABLE_TTLS[reason], ["lru", "lru"], sizes=[1, 8]).sizes_for(0.5)
 
 

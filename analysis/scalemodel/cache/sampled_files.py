@@ -78,7 +78,7 @@ def _curve_of(design: SampleDesign, files: SampledFiles) -> MissRatioCurve | Non
     if is_http and files.totals.kind_counts[np.arange(KIND_COUNT) & REMOVES > 0].any():
         return None
     for block in files:
-        if block.has_ttls and (is_http or is_from_cache):
+        if (is_http or is_from_cache) and (block.has_ttls or block.ttl_fault):
             return None
         ignored = block.ignored if is_from_cache else ignored
         keys = block.keys[block.responses & MUST_MISS == 0] if uncacheable.requests else block.keys
