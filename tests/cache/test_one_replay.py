@@ -233,3 +233,8 @@ def test_no_curve_of_all_requests_has_the_ttls_of_the_log(tmp_path):
             miss_ratio_curve(Trace.read(path, ttl="life", count=count)),
         )
         assert [curve.misses[-1] for curve in curves] == [misses] * 2
+
+
+def test_the_reads_of_a_log_keep_the_ttls_of_its_writes(reads, fills):
+    trace = Trace(fills)
+    assert simulate(trace.take(~trace.writes), "lru", 800, ttl="trace").hits == simulate(reads, "lru", 800, ttl=30).hits
