@@ -152,3 +152,10 @@ def test_an_unused_column_has_no_say_in_the_decimal_sign(tmp_path):
 
 def test_the_example_of_a_record_skips_a_greeting():
     assert Records.numbered([["OK"], ["get", "cart:9"], ["set", "cart:4"]]).example() == "1='get', 2='cart:9'"
+
+
+@pytest.mark.parametrize("end", ["", " 12"])
+def test_quoted_commands_are_no_malformed_requests(tmp_path, end):
+    texts = ["GET ok", "GET ok", "SET stored for 30s"] * 4
+    lines = [f'{START + row} user:{row % 5} "{text}"{end}' for row, text in enumerate(texts)]
+    assert counts(saved(tmp_path, lines), key=2, operation=3) == (12, 5)

@@ -11,7 +11,7 @@ lazy import pyarrow.compute as pc
 from . import logs
 from .columns import Columns
 from .field_lines import FieldTable
-from .field_positions import request_pattern, well_formed
+from .field_positions import depends_on_request, well_formed
 from .origin import SITE_AND_PATH, Origin, Role
 from .responses import response_kinds
 from .roles import RequestedFields
@@ -49,7 +49,7 @@ def read_access_log(source: Source, requested: RequestedFields) -> Iterator[Colu
 
     def read_lines() -> Iterator[Any]:
         for lines in line_blocks(source):
-            yield well_formed(lines, request_pattern(lines, named)) if named else lines
+            yield well_formed(lines) if named and depends_on_request(lines, named) else lines
 
     for lines in read_lines():
         entries = logs.parse_access(lines)

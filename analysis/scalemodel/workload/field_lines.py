@@ -14,7 +14,7 @@ from .._base.check import quoted, warn
 from .._tables.rows import W3C_DIRECTIVE
 from ..errors import InputError
 from .columns import Columns
-from .field_positions import FieldPositions, declared_names, request_pattern, well_formed
+from .field_positions import FieldPositions, declared_names, depends_on_request, well_formed
 from .records import SAMPLED_RECORDS, Records
 from .roles import RequestedFields, are_numbers
 from .table_columns import TableColumns
@@ -32,19 +32,22 @@ def read_fields(source: Source, requested: RequestedFields, dates: str | None = 
     def read_records() -> Iterator[Any]:
         return filter(len, (_record_lines(lines, directives) for lines in line_blocks(source)))
 
+    def usable(lines: Any) -> Any:
+        return well_formed(lines) if needs_requests else lines
+
     def read_lines() -> Iterator[Any]:
-        return filter(len, (well_formed(lines, pattern) for lines in read_records()))
+        return filter(len, map(usable, read_records()))
 
     blocks = read_records()
     if (first_lines := next(blocks, None)) is None:
         return
-    pattern = request_pattern(first_lines, requested)
-    table = FieldTable(well_formed(first_lines, pattern), requested, read_lines, dates)
+    needs_requests = depends_on_request(first_lines, requested)
+    table = FieldTable(usable(first_lines), requested, read_lines, dates)
     if not requested["key"]:
         raise InputError(f"it has no key field ({table.records.listing()}); select one with --key or key=")
     malformed_count = 0
     for records in chain([first_lines], blocks):
-        lines = well_formed(records, pattern)
+        lines = usable(records)
         malformed_count += len(records) - len(lines)
         if len(lines):
             declared = declared_names(list(directives), table.numbers)

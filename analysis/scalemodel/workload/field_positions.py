@@ -32,8 +32,8 @@ _ITEM = re.compile(
 _WORD = re.compile(r"\S+", re.ASCII)
 _MARKS = r'"\[\]{}'
 
-_REQUESTS = (r'"[A-Z][A-Z-]+ \S+(?: HTTP/[\d.]+"|$)', r'"[A-Z][A-Z-]+ \S+"')
-"""A quoted HTTP request, with and without its protocol. A server can cut off a long line."""
+_REQUEST = r'"[A-Z][A-Z-]+ (?:\S+ HTTP/[\d.]+"|[^\s"]+$)'
+"""A quoted HTTP request. A server can cut off a long line."""
 
 Position = tuple[int, int, int]
 """The number of an item in its line and of a word in that item, both from 1, and the length that the item must have.
@@ -42,20 +42,17 @@ That is 0 for any length. A later word of a user agent is no field, although eve
 """
 
 
-def request_pattern(lines: Any, requested: RequestedFields) -> str:
-    """Return the pattern of the HTTP request in most Arrow lines, if a numbered field is within or behind it."""
+def depends_on_request(lines: Any, requested: RequestedFields) -> bool:
+    """Return whether a numbered field is within or behind an HTTP request in most Arrow lines."""
     numbers = [int(field) for fields in requested.values() if are_numbers(fields) for field in fields]
-    start = rf"(?:\S+\s+){{0,{max([*numbers, 1]) - 1}}}\S*"
+    pattern = re.compile(rf"(?:\S+\s+){{0,{max([*numbers, 1]) - 1}}}\S*{_REQUEST}")
     examples = lines[:SAMPLED_RECORDS].to_pylist()
-    for pattern in _REQUESTS:
-        if 2 * sum(bool(re.match(start + pattern, line)) for line in examples) > len(examples):
-            return pattern
-    return ""
+    return 2 * sum(bool(pattern.match(line)) for line in examples) > len(examples)
 
 
-def well_formed(lines: Any, pattern: str) -> Any:
+def well_formed(lines: Any) -> Any:
     """Return the Arrow lines without those that have a malformed request, such as "-" or the bytes of a scanner."""
-    if not pattern or pc.all(has_request := pc.match_substring_regex(lines, pattern)).as_py():
+    if pc.all(has_request := pc.match_substring_regex(lines, _REQUEST)).as_py():
         return lines
     return lines.filter(pc.or_(has_request, pc.invert(pc.match_substring(lines, '"'))))
 
@@ -121,7 +118,7 @@ class FieldPositions:
         for item, match in enumerate(islice(_ITEM.finditer(line), max(self._numbers)), 1):
             length = len(_WORD.findall(match[0]))
             positions += [(item, word, length if follows_request and word > 1 else 0) for word in range(1, length + 1)]
-            follows_request = follows_request or any(re.search(pattern, match[0]) for pattern in _REQUESTS)
+            follows_request = follows_request or bool(re.search(_REQUEST, match[0]))
         for number in self._numbers:
             if number <= len(positions):
                 first_position, first_line = self._first.setdefault(number, (positions[number - 1], line))
