@@ -159,3 +159,8 @@ def test_quoted_commands_are_no_malformed_requests(tmp_path, end):
     texts = ["GET ok", "GET ok", "SET stored for 30s"] * 4
     lines = [f'{START + row} user:{row % 5} "{text}"{end}' for row, text in enumerate(texts)]
     assert counts(saved(tmp_path, lines), key=2, operation=3) == (12, 5)
+
+
+def test_a_splitting_that_lacks_the_field_is_no_alternative(tmp_path):
+    lines = [f"2026-03-02 09:00:{row:02},001 INFO cache get user:{row % 4}" for row in range(20)]
+    assert counts(saved(tmp_path, lines), key=6) == (20, 4)

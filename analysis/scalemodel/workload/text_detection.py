@@ -77,7 +77,7 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
     ):
         return "uniq"
     if are_numbers(key):
-        return _format_for_numbers(source, complete_lines)
+        return _format_for_numbers(source, complete_lines, max(map(int, key)))
     complete_lines = [line for line in complete_lines if not W3C_DIRECTIVE.match(line)] or complete_lines
     fields = [line.split() for line in complete_lines]
     widths = {len(line_fields) for line_fields in fields}
@@ -94,7 +94,7 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
     return _format_of_lines(source, complete_lines, key)
 
 
-def _format_for_numbers(source: Source, lines: list[str]) -> str:
+def _format_for_numbers(source: Source, lines: list[str], number: int) -> str:
     """Return whether numbers count the columns of a table, or the fields between spaces. Neither is guessed."""
     layout = Table(source, named=False).layout
     if layout.separator == "\t":
@@ -105,6 +105,8 @@ def _format_for_numbers(source: Source, lines: list[str]) -> str:
         return "fields"
     if not _most_have(lines, r"\S\s+\S") or _has_header_row(source):
         return "csv"
+    if all(len(row) < number for row in layout.sample):  # such as the comma before the milliseconds of Python's logs
+        return "fields"
     raise InputError(
         f"it can be split in two ways, so the number of a field is ambiguous: {_both_records(layout, lines)}"
     )
