@@ -9,6 +9,7 @@ from scalemodel import Plan, read_plan
 from scalemodel.cache import Trace, delayed_hits, miss_ratio_curve, read_lru_curve, simulate
 from scalemodel.errors import InputError
 from scalemodel.plan.cluster_model.state.state import Model
+from scalemodel.services.traced_cache import _requests_of_copies
 
 COMMANDS = {
     "cache": {"get": 12, "set": 3, "del": 2, "add": 1, "incr": 1, "expire": 1, "pttl": 1},
@@ -238,3 +239,9 @@ def test_no_curve_of_all_requests_has_the_ttls_of_the_log(tmp_path):
 def test_the_reads_of_a_log_keep_the_ttls_of_its_writes(reads, fills):
     trace = Trace(fills)
     assert simulate(trace.take(~trace.writes), "lru", 800, ttl="trace").hits == simulate(reads, "lru", 800, ttl=30).hits
+
+
+def test_a_store_without_a_ttl_is_replayed_in_only_one_copy(fills):
+    trace = Trace(fills.drop(columns="ttl"))
+    copies = _requests_of_copies(trace, np.ones(trace.requests, bool), 8, np.random.default_rng(0))
+    assert sum(requests.requests for _, requests in copies) == trace.requests

@@ -119,7 +119,7 @@ def _requests_of_copies(
     operations = trace._rows.operations
     is_shared = np.zeros(trace.requests, bool)
     if trace._reads is not None:
-        is_shared = operations & (DELETES | SETS_TTL | CLEARS_TTL) > 0
+        is_shared = operations & (DELETES if trace._rows.ttls is None else DELETES | SETS_TTL | CLEARS_TTL) > 0
         order = np.argsort(trace.ids, kind="stable")  # a store goes where the last read of its key went, as a fill does
         chooses = (operations & GET != STORES)[order] | trace.first[order] | ~arrives[order]
         chosen = copy_of[order][np.maximum.accumulate(np.arange(len(order)) * chooses)]
