@@ -245,3 +245,10 @@ def test_a_store_without_a_ttl_is_replayed_in_only_one_copy(fills):
     trace = Trace(fills.drop(columns="ttl"))
     copies = _requests_of_copies(trace, np.ones(trace.requests, bool), 8, np.random.default_rng(0))
     assert sum(requests.requests for _, requests in copies) == trace.requests
+
+
+@pytest.mark.parametrize(("cache", "warnings"), [({}, 1), ({"ttl": 60}, 0)])
+def test_the_ttl_of_a_plan_also_replaces_a_column_of_expiry_times(tmp_path, cache, warnings):
+    path = saved(pd.DataFrame({"key": "a", "op": ["set", "get"] * 50, "expires_at": 1_800_000_000}), tmp_path)
+    texts = cluster_with(path, {"objects": 1} | cache).evaluate().to_dict()["warnings"]
+    assert " ".join(texts).count("ignores the column 'expires_at'") == warnings

@@ -15,7 +15,7 @@ from ..display import format_count
 from ..workload import ObjectSize, Trace, traced
 from ..workload.columns import Columns
 from ..workload.fills import fills_among
-from ..workload.operations import CLEARS_TTL, COUNTS, DELETES, GET, PASSES, SETS_TTL, STORES
+from ..workload.operations import CLEARS_TTL, COUNTS, DATABASE_COMMANDS, DELETES, GET, PASSES, SETS_TTL, STORES
 from ..workload.responses import check_some_can_hit
 from ..workload.traced import Recording, Traced
 from ._kernels import stack
@@ -117,6 +117,8 @@ def trace_doubts(popularity: Traced, objects: float, *, needs_ttls: bool = True)
     recording = popularity.recording
     trace = recording.trace
     ignored = set(() if trace.operations is None else trace._ignored)
+    if not needs_ttls:
+        ignored &= {*DATABASE_COMMANDS, "EXISTS"}  # the others are columns of expiry times
     has_named_ttls = any(role.name == "ttl" and not role.is_guessed for role in trace.origin.roles)
     if needs_ttls and (recording.ttl_fault or (has_named_ttls and trace.ttls is None)):
         ignored.add("its TTLs")
