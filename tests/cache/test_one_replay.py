@@ -9,6 +9,7 @@ from scalemodel import Plan, read_plan
 from scalemodel.cache import Trace, delayed_hits, miss_ratio_curve, read_lru_curve, simulate
 from scalemodel.errors import InputError
 from scalemodel.plan.cluster_model.state.state import Model
+from scalemodel.plan.file.inputs.held_data import _trace
 from scalemodel.services.traced_cache import _requests_of_copies
 
 COMMANDS = {
@@ -252,3 +253,26 @@ def test_the_ttl_of_a_plan_also_replaces_a_column_of_expiry_times(tmp_path, cach
     path = saved(pd.DataFrame({"key": "a", "op": ["set", "get"] * 50, "expires_at": 1_800_000_000}), tmp_path)
     texts = cluster_with(path, {"objects": 1} | cache).evaluate().to_dict()["warnings"]
     assert " ".join(texts).count("ignores the column 'expires_at'") == warnings
+
+
+def test_a_copy_of_a_page_keeps_its_stored_size_also_beside_a_delete():
+    log = pd.DataFrame({"key": ["/a", "/b", "/a", "/b", "/c"], "op": ["GET"] * 4 + ["DELETE"], "size": [5, 5, 6, 5, 5]})
+    assert simulate(log, "lru", 10, "bytes").hit.tolist() == [0, 0, 1, 1, 0]
+    assert simulate(log.assign(key=list("ababc")), "lru", 10, "bytes").hit.tolist() == [0, 0, 1, 0, 0]
+
+
+def test_delayed_hits_count_the_reads_after_a_warm_up_with_stores():
+    log = pd.DataFrame({"key": list("aabccc"), "op": ["get", "set", "set", "get", "get", "get"], "time": range(6)})
+    result = delayed_hits(simulate(log, "lru", 3, warmup=3), 1.5)
+    assert (result.requests, result.fetches, result.mean_wait) == (3, 1, pytest.approx((1.5 + 0.5) / 3))
+
+
+@pytest.mark.parametrize("change", [{"op": ["get", "del", "get"]}, {"ttl": [0, 9, 0]}, {"time": [0, 1, 9]}])
+def test_plans_differ_if_their_logs_have_other_effects(tmp_path, change):
+    log = pd.DataFrame({"key": "a", "op": ["get", "set", "get"], "time": range(3), "ttl": [0, 5, 0]})
+    log = log.drop(columns="ttl") if "op" in change else log
+    logs = log, log.assign(**change)
+    assert _trace(logs[0], "trace").digest != _trace(logs[1], "trace").digest
+    assert cluster_with(logs[0], {"objects": 1}) != cluster_with(logs[1], {"objects": 1})
+    first, second = (cluster_with(saved(rows, tmp_path), {"objects": 1}) for rows in logs)
+    assert first != second
