@@ -143,7 +143,7 @@ def test_the_ttl_of_a_plan_replaces_those_of_its_log(reads, tmp_path):
         assert cluster_hits(cluster_with(saved(log, tmp_path), cache)) == pytest.approx(expected)
 
 
-@pytest.mark.parametrize("columns", [{"ttl": 30}, {"ttl": 30, "date": "2026-03-02"}, {"ttl": "PT30S", "time": 0}])
+@pytest.mark.parametrize("columns", [{"ttl": 30}, {"ttl": 30, "date": "2026-03-02"}])
 def test_a_cache_that_needs_unusable_ttls_is_refused(reads, tmp_path, columns):
     path = saved(reads[:99].drop(columns="time").assign(**columns), tmp_path)
     for plan_with in (cluster_with, system_with):
@@ -219,7 +219,7 @@ def test_the_fills_after_evictions_invalidate_nothing(reads):
     assert cluster_hits(cluster_with(log, {"objects": 600})) == pytest.approx(replay.hit_ratio, abs=0.01)
 
 
-@pytest.mark.parametrize("columns", [{"ttl": "PT30S", "time": 0}, {"ttl": 30, "date": "2026-03-02"}])
+@pytest.mark.parametrize("columns", [{"ttl": "P1Y", "time": 0}, {"ttl": 30, "date": "2026-03-02"}])
 def test_a_plan_accepts_unusable_ttls_that_it_does_not_need(tmp_path, columns):
     log = pd.DataFrame({"key": "a", "op": ["UPDATE", "SELECT", "SELECT"] * 3} | columns)
     assert cluster_hits(cluster_with(saved(log, tmp_path), {"objects": 1})) == pytest.approx(0.5)
@@ -276,3 +276,13 @@ def test_plans_differ_if_their_logs_have_other_effects(tmp_path, change):
     assert cluster_with(logs[0], {"objects": 1}) != cluster_with(logs[1], {"objects": 1})
     first, second = (cluster_with(saved(rows, tmp_path), {"objects": 1}) for rows in logs)
     assert first != second
+
+
+@pytest.mark.parametrize("ttl", ["PT720H", "P1M", "2030-01-01T00:00:00Z"])
+def test_a_long_ttl_that_cannot_be_read_expires_nothing(tmp_path, ttl):
+    path = saved(pd.DataFrame({"key": "a", "op": ["set", "get"], "time": [0, 3600], "ttl": [ttl, ""]}), tmp_path)
+    with pytest.warns(UserWarning, match="no key expires"):
+        assert miss_ratio_curve(Trace.read(path)).at(1) == read_lru_curve(path).at(1) == 0
+    plan = system_with(path, {"objects": 2})
+    assert system_hits(plan) == 1
+    assert "ignores TTLs in an unknown unit" in " ".join(plan.evaluate().to_dict()["warnings"])

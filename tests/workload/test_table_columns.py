@@ -95,7 +95,7 @@ UNUSABLE_TTLS = {
     "such as '-1'": LOG.drop(columns="ttl").assign(ttl_seconds=-1),
     "such as 'soon'": LOG.assign(ttl="soon"),
     "operation that sets one": LOG.assign(ttl=15 * (OPERATIONS == "pttl")),
-    "unknown unit": LOG.assign(ttl="PT15S"),
+    "unknown unit": LOG.assign(ttl="P1Y"),
 }
 
 
@@ -105,6 +105,13 @@ def test_values_that_are_no_times_or_no_ttls_draw_one_warning(reason, tmp_path):
         with pytest.warns(UserWarning, match=reason) as warnings:
             assert route().misses.tolist() == misses_in_a_server(LOG.assign(ttl=0))
         assert len(warnings) == 1
+
+
+@pytest.mark.parametrize("name", ["ttl", "ttl_ms"])
+def test_durations_are_read_as_programs_print_them(name):
+    seconds = {"PT30S": 30, "P30D": 2_592_000, "PT1H30M0.5S": 5400.5, "1h30m0s": 5400, "5m": 300, "0:00:30": 30}
+    seconds |= {"1 day, 0:00:01": 86_401, "PT0S": np.inf, "": np.inf, "2 min": 120}
+    assert Trace(pd.DataFrame({"key": "a", "op": "set", name: list(seconds)})).ttls.tolist() == list(seconds.values())
 
 
 def test_days_are_enough_for_ttls_of_days():
@@ -133,7 +140,7 @@ def test_unusable_ttls_only_draw_a_warning_where_nothing_needs_them(reason, tmp_
 
 
 @pytest.mark.filterwarnings("ignore:.*expire")
-@pytest.mark.parametrize("reason", ["no times", "only days", "operation that sets one", "unknown unit"])
+@pytest.mark.parametrize("reason", ["no times", "only days", "operation that sets one"])
 def test_ttls_that_cannot_be_applied_are_refused(reason, tmp_path):
     for route in routes_of(UNUSABLE_TTLS[reason], tmp_path):
         with pytest.raises(InputError, match="the log has TTLs"):

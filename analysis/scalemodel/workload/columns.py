@@ -21,9 +21,7 @@ from .responses import HAS_STATUS, IS_AMONG_PATHS, are_paths, counted_as, kind_o
 
 UNREAD_TTLS = "TTLs in an unknown unit"
 SHORT_TTLS = "TTLs below a day, but only dates"
-
-TTL_ADVICE = {UNREAD_TTLS: "write them in seconds, or as texts such as 30s", SHORT_TTLS: "add a column 'timestamp'"}
-"""A reader adds these faults to `Columns.ignored`. Only a replay that needs the TTLs refuses them."""
+"""A reader warns of both, and adds them to `Columns.ignored`. A replay that needs the TTLs refuses the second."""
 
 
 class ReadAgain(Exception):
@@ -139,9 +137,8 @@ class Columns(NamedTuple):
     @property
     def ttl_fault(self) -> str:
         """Why the TTLs of a log with operations cannot be applied; empty if they can, or if there are none."""
-        for fault, advice in TTL_ADVICE.items():
-            if fault in self.ignored:
-                return f"the log has {fault}: {advice}"
+        if SHORT_TTLS in self.ignored:
+            return f"the log has {SHORT_TTLS}: add a column 'timestamp'"
         if self.ttls is None or not (has_ttl := np.isfinite(self.ttls)).any():
             return ""
         if self.times is None:
