@@ -286,3 +286,11 @@ def test_a_long_ttl_that_cannot_be_read_expires_nothing(tmp_path, ttl):
     plan = system_with(path, {"objects": 2})
     assert system_hits(plan) == 1
     assert "ignores TTLs in an unknown unit" in " ".join(plan.evaluate().to_dict()["warnings"])
+
+
+@pytest.mark.parametrize("share", [0.1, 0.3])
+def test_an_update_after_a_hit_invalidates_its_key_also_beside_fills(reads, share):
+    is_first = ~reads["key"].duplicated()
+    updates = reads[~is_first].sample(frac=share, random_state=0)
+    log = pd.concat([reads, pd.concat([reads[is_first], updates]).assign(op="set")]).sort_index(kind="stable")
+    assert cluster_hits(cluster_with(log, {"objects": 800})) == pytest.approx(0.96 * (1 - share), abs=0.01)

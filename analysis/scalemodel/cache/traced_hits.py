@@ -187,8 +187,8 @@ def _fills(recording: Recording) -> Bools:
     rows = logged_rows(recording.trace, "objects")
     is_use = rows.operations & GET > 0
     is_fill = np.zeros(len(is_use), bool)
-    is_miss = ServedStack().distances(rows) == 0
-    is_fill[is_use] = fills_among(rows.keys[is_use], rows.operations[is_use] & COUNTS == 0, is_miss[is_use])
+    distances = ServedStack().distances(rows)
+    is_fill[is_use] = fills_among(rows.keys[is_use], rows.operations[is_use] & COUNTS == 0, distances[is_use])
     return is_fill
 
 

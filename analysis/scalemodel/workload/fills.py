@@ -51,19 +51,22 @@ def fill_share(ids: NDArray[np.integer], operations: NDArray[np.uint8]) -> float
     return float(is_store.mean()) if _are_fills(ids[is_use], is_store[is_use]) else 0.0
 
 
-def fills_among(ids: NDArray[np.integer], writes: Bools, misses: Bools) -> Bools:
-    """Return which writes are fills, given the requests that miss in every cache.
+def fills_among(ids: NDArray[np.integer], writes: Bools, distances: Ints) -> Bools:
+    """Return which writes are fills, given the smallest cache in which each request hits, or 0 if it always misses.
 
     An update also follows a read of its key, but whether or not that read missed. A log of such updates has no fills.
+    In any other, a read that no write follows was a hit, and so was each read that needs no larger a cache.
     """
-    reads, next_writes, is_close = _reads_and_next_writes(ids, writes)
+    misses = distances == 0
+    reads, next_writes, _ = _reads_and_next_writes(ids, writes)
     is_followed = np.zeros(len(ids), bool)
     is_followed[reads] = True
     share_of_misses, share_of_others = (
         is_followed[group].sum() / max(group.sum(), 1) for group in (~writes & misses, ~writes & ~misses)
     )
     is_fill = np.zeros(len(ids), bool)
-    is_fill[next_writes[is_close | misses[reads]]] = share_of_misses - share_of_others > MIN_FILL_EXCESS
+    has_missed = misses | (distances > distances[~writes & ~is_followed].max(initial=0))
+    is_fill[next_writes[has_missed[reads]]] = share_of_misses - share_of_others > MIN_FILL_EXCESS
     return is_fill
 
 
