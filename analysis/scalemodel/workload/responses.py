@@ -152,10 +152,8 @@ def is_http_log(kind_counts: Ints) -> bool:
     has_paths = 2 * count_of(IS_AMONG_PATHS) > requests
     if count_of(HAS_STATUS) or (has_paths and 2 * methods > requests and count_of(IS_COMMAND) <= count_of(SHOWS_HTTP)):
         return True
-    has_other_commands = kind_counts[
-        np.arange(KIND_COUNT) & (IS_COMMAND | SHOWS_HTTP | MAY_BE_HTTP) == IS_COMMAND
-    ].any()
-    return 2 * methods > requests and count_of(SHOWS_HTTP) > 0 and not has_other_commands
+    other_commands = count_of(IS_COMMAND | SHOWS_HTTP | MAY_BE_HTTP) - methods
+    return 2 * methods > requests and count_of(SHOWS_HTTP) > other_commands
 
 
 def http_operations(kinds: Kinds) -> NDArray[np.uint8]:
