@@ -294,3 +294,11 @@ def test_an_update_after_a_hit_invalidates_its_key_also_beside_fills(reads, shar
     updates = reads[~is_first].sample(frac=share, random_state=0)
     log = pd.concat([reads, pd.concat([reads[is_first], updates]).assign(op="set")]).sort_index(kind="stable")
     assert cluster_hits(cluster_with(log, {"objects": 800})) == pytest.approx(0.96 * (1 - share), abs=0.01)
+
+
+@pytest.mark.parametrize(("ttl", "hits"), [(86_400, 2), (5, 1)])
+@pytest.mark.parametrize("method", ["POST", "PUT"])
+def test_the_reads_of_an_http_log_have_the_ttls_of_its_writes(method, ttl, hits):
+    log = pd.DataFrame({"key": "/a", "op": [method, "GET", "GET", "GET"], "time": [0, 1, 2, 9], "ttl": [ttl, 0, 0, 0]})
+    hit_ratios = 1 - miss_ratio_curve(log, sizes=[2]).at(2), simulate(log, "lru", 2).hit_ratio
+    assert [*hit_ratios, system_hits(system_with(log, {"objects": 2}))] == pytest.approx([hits / 4] * 3)
