@@ -293,7 +293,8 @@ def test_an_update_after_a_hit_invalidates_its_key_also_beside_fills(reads, shar
     is_first = ~reads["key"].duplicated()
     updates = reads[~is_first].sample(frac=share, random_state=0)
     log = pd.concat([reads, pd.concat([reads[is_first], updates]).assign(op="set")]).sort_index(kind="stable")
-    assert cluster_hits(cluster_with(log, {"objects": 800})) == pytest.approx(0.96 * (1 - share), abs=0.01)
+    misses = 800 + reads["key"].duplicated(keep="last")[updates.index].sum()  # the next read after each update
+    assert cluster_hits(cluster_with(log, {"objects": 800})) == pytest.approx(1 - misses / len(reads))
 
 
 @pytest.mark.parametrize(("ttl", "hits"), [(86_400, 2), (5, 1)])
