@@ -138,6 +138,9 @@ class CapacityModel(Measurable, Protocol):
     def knobs(self, missed: Check) -> Iterable[Knob[Self]]:
         """Propose the sizes on which a missed check depends."""
 
+    def enlarged(self, missed: Check) -> Self | None:
+        """Return a much larger model that meets a check which no step of a knob helps, or None."""
+
     def spare(self, floor: Self) -> Iterable[Knob[Self]]:
         """Propose smaller sizes, down to those of another model."""
 

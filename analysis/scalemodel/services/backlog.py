@@ -77,10 +77,10 @@ def _catch_ups_after(system: System, cause: str, load_before: float, load: float
         groups = _consumer_groups(state, queue, scaler)
         node_rate = consumed_rate(system, consumer, load)
         workers = consumer.workers
-        if consumer._has_thread_per_partition and queue.partitions and (held_share := state.threads(consumer.name)):
-            workers = max(workers, math.ceil(queue.partitions / scaler.max_replicas))
-            partition_share = max(group.share / (group.partitions or 1) for group in groups)
-            node_rate = min(node_rate, state.rate(consumer.name) * partition_share / held_share * workers)
+        if consumer.threads and queue.partitions and (seconds := state.handling_seconds(consumer.name)):
+            readers = consumer.readers_per_node(queue.partitions, scaler.max_replicas)
+            workers = min(readers, max(workers, math.ceil(queue.partitions / scaler.max_replicas)))
+            node_rate = min(node_rate, workers / seconds)
         node_rate *= rate / state.rate(consumer.name)  # messages of this queue, beside other calls
         recoveries = [
             partial(

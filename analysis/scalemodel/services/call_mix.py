@@ -23,6 +23,9 @@ class ConnectedRules(Protocol):
     def idle_latencies(self, lost: tuple[Level, ...]) -> tuple[Latency, Latency]:
         """Return the latency of a read and of a write without queueing."""
 
+    def contention_seconds(self, utilisation: float, write: bool) -> float:
+        """Return the mean time that contention adds to one of the `idle_latencies`."""
+
     def on_busiest_node(self, reads: float, writes: float, lost: tuple[Level, ...]) -> float:
         """Return the busiest node's part of an amount that is spread like the reads, plus one like the writes."""
 
@@ -133,5 +136,6 @@ def with_mixed_latencies(system: System, arrivals: Mapping[str, Arrivals]) -> Sy
             latency = mixed_latency(flows)
             slowdown = latency.mean() / part.latency.mean() if latency.mean() and part.latency.mean() else 1.0
             capacity = None if part.capacity is None else part.capacity / slowdown
-            parts[name] = replace(part, latency=latency, usual_latency=part.latency, capacity=capacity)
+            usual_latency = part.usual_latency or part.latency
+            parts[name] = replace(part, latency=latency, usual_latency=usual_latency, capacity=capacity)
     return replace(system, parts=parts)

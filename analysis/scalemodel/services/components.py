@@ -250,7 +250,7 @@ class Part:
     consumer : Call, optional
         The call that handles a queue's message, after the queue has acknowledged the message.
     partitions : int, optional
-        The partitions of a queue, each read in order by one worker. By default, all workers share one queue.
+        The partitions of a queue, each read in order by one thread or worker. By default, all workers share one queue.
     routing : {"least", "round robin", "random", "key", "shared"}, optional
         How calls are routed. One load balancer picks the node with the fewest open requests, each node in turn
         (default for services), or a node at random. Stores, caches and queues route by key, and the consumers of
@@ -376,12 +376,18 @@ class Part:
         """Whether only the partitions limit the messages in progress, because a consumer states no concurrency."""
         return self._has_default_threads and self.has_derived_workers
 
-    def dealt_shares(self, partitions: int, nodes: int) -> int:
-        """Return the number of equal shares in which the messages of some partitions are dealt to the workers.
+    def readers_per_node(self, partitions: int, nodes: int) -> int:
+        """Return the readers of a node: its threads, or else its workers. Each handles one message at a time."""
+        if self._has_thread_per_partition:
+            return max(math.ceil(partitions / max(nodes, 1)), self.workers)
+        return self.threads or self.workers
 
-        Derived workers share the partitions of their node evenly, provided that there is a partition for each of them.
+    def dealt_shares(self, partitions: int, nodes: int) -> int:
+        """Return the number of equal shares in which the messages of some partitions are dealt to the readers.
+
+        Derived workers without threads share the partitions of their node evenly, if each of them has a partition.
         """
-        is_shared = self.has_derived_workers and partitions >= nodes * self.workers
+        is_shared = self.has_derived_workers and not self.threads and partitions >= nodes * self.workers
         return partitions * self.workers if is_shared else partitions
 
     def _share_of_queue(self, nodes: Mapping[str, int]) -> float:

@@ -1,7 +1,7 @@
 """A network under load: the fixed point of its calls and failures, and its response times on grids that fit them."""
 
 import math
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache, partial
 
@@ -10,12 +10,12 @@ import numpy as np
 from .._base.arrays import Floats
 from ..latency import Latency
 from .availability import reached
-from .closed_network import ClosedNetwork
-from .components import FULL, Call, Part, Request, Steps, System
+from .components import Call, Part, Request, Steps, System
 from .grid import CELLS, masses
 from .network import Network, original_name
-from .outcomes import OVERLOADED, Outcome
+from .outcomes import Outcome
 from .partition_readers import readers_of
+from .pools import PoolLoad, PoolName
 from .response_times import ResponseTimes, SharedResults
 from .store_calls import as_workers, store_latency
 from .traffic import Arrivals, FailureRates, Way, arrivals, ways_with_timeout
@@ -34,7 +34,7 @@ MIN_PERCENTILE_CELLS = 8
 
 MAX_GRID_CHANGES = 14
 MAX_ITERATIONS = 60
-"""Limit of the fixed-point iteration for failure rates and users."""
+"""Limit of the fixed-point iteration for failure rates."""
 
 TOLERANCE = 1e-5
 
@@ -58,6 +58,8 @@ class ResponseTime:
         The start of the distribution on a narrower grid.
     _others : tuple of ResponseTime
         Those of other regions, or with a failure in another region. A percentile is the highest of all.
+    _percentile : callable, optional
+        Returns the percentiles of a simulation, which replace those of the grid.
     """
 
     step: float
@@ -65,6 +67,7 @@ class ResponseTime:
     failed: float
     _start: ResponseTime | None = None
     _others: tuple[ResponseTime, ...] = ()
+    _percentile: Callable[[float], float] | None = None
 
     @property
     def served(self) -> float:
@@ -76,6 +79,8 @@ class ResponseTime:
         return max(response._own_quantile(share) for response in (self, *self._others))
 
     def _own_quantile(self, share: float) -> float:
+        if self._percentile is not None:
+            return self._percentile(share)
         index = int(np.searchsorted(self.ended, share))
         if index >= len(self.ended):
             return math.inf
@@ -87,7 +92,10 @@ class ResponseTime:
 
 
 class NetworkState:
-    """A network at a load. All names are those of its copies; `SystemState` has the parameters."""
+    """A network whose requests arrive at random, at their rates. `UserState` finds the rates of users.
+
+    All names are those of the network's copies. `SystemState` has the parameters.
+    """
 
     def __init__(self, network: Network, load: float, cold: frozenset[str], *, after_outage: bool = False) -> None:
         self.network = network
@@ -95,7 +103,6 @@ class NetworkState:
         self.load = load
         self.cold = frozenset(name for name in self.system.parts if original_name(name) in cold)
         self._after_outage = after_outage
-        self._users = ClosedNetwork(network, load, self.cold)
         self._responses: dict[str, ResponseTime] = {}
         self._lags: dict[str, ResponseTime] = {}
         self._savings: dict[tuple[str, float], dict[str, float]] = {}
@@ -104,18 +111,29 @@ class NetworkState:
 
     @cached_property
     def requests(self) -> dict[str, float]:
-        """Requests per second of each type. The rates of users depend on the response times."""
-        return {request.name: self.load * request.rate for request in self.response_times.system.requests}
+        """Requests per second of each type."""
+        return {request.name: self.load * request.rate for request in self.system.requests}
 
     def is_asked_by_users(self, name: str) -> bool:
         """Return whether a component serves all calls even when saturated, because its users wait for it."""
-        open_threads = self.open_share(name) * self.held(name)
-        open_use = max(open_threads, self._partition_use(name, "workers"), self._partition_use(name, "threads"))
-        return open_use < FULL and self._users.keeps_up(self.response_times, name)
+        return False
 
     def open_share(self, name: str) -> float:
         """Return the share of a component's calls whose rate does not fall when they are slow."""
-        return self._users.open_share(self.response_times, name)
+        return 1.0
+
+    def latency_load_share(self, name: str) -> float:
+        """Return the share of its load at which a simulation reads the latency of a store with its own rules."""
+        return 1.0
+
+    @property
+    def pools(self) -> Mapping[PoolName, PoolLoad]:
+        """The load of each pool and pooler."""
+        return self.response_times.pools
+
+    def handling_seconds(self, name: str) -> float:
+        """Return the mean time of a consumer's work and calls for one message."""
+        return self.response_times.handling_time(self.system.parts[name]).mean
 
     def utilisation(self, name: str) -> float:
         """Return the share of its capacity that the busiest group of workers needs."""
@@ -131,7 +149,7 @@ class NetworkState:
 
     def busy(self, name: str) -> float:
         """Return the highest utilisation of a component's workers, threads and pools."""
-        pool_shares = (load.share for load in self.response_times.pools.values() if load.owner == name)
+        pool_shares = (load.share for load in self.pools.values() if load.owner == name)
         return max(self.utilisation(name), self.held(name), *pool_shares)
 
     @cached_property
@@ -155,14 +173,17 @@ class NetworkState:
         """Return the end-to-end response time of a request type."""
         if request not in self._responses:
             request_type = self.network.requests[request]
-            self._responses[request] = self._read(
-                lambda model: (
-                    OVERLOADED
-                    if self._users.is_stuck(request)
-                    else self._users.seen_by(model, request).request(request_type)
-                )
-            )
+            self._responses[request] = self._read(lambda model: model.request(request_type))
         return self._responses[request]
+
+    def served_share(self, request: str) -> float:
+        """Return the share of a request type of which no call fails."""
+        return self.response(request).served
+
+    def mean_seconds(self, request: str) -> float:
+        """Return the mean time until a request is served or fails; infinite if it never ends."""
+        times = self._read(lambda model: Outcome(model.request(self.network.requests[request]).completed))
+        return times.step * float(np.sum(times.ended[-1] - times.ended)) if times.served else math.inf
 
     def time_spent(self, request: str, share: float = 0.99) -> dict[str, float]:
         """Return the share by which a percentile would shrink if each component took no time."""
@@ -199,7 +220,8 @@ class NetworkState:
         return dict(sorted(savings.items(), key=lambda item: -item[1]))
 
     def _on_grid_of(self, response: ResponseTime, instant: Collection[str] = ()) -> ResponseTimes:
-        return self._users.response_times(self.arrivals, response.step * CELLS, self.response_times.shared, instant)
+        width = response.step * CELLS
+        return ResponseTimes(self.network, self.arrivals, width, self.response_times.shared, self.cold, instant)
 
     def message_rate(self, queue: str) -> float:
         """Return the messages per second that a queue delivers."""
@@ -231,14 +253,11 @@ class NetworkState:
         width = self._first_width([self.system.parts[way.to] for way in ways])
         workers_of = partial(as_workers, lost=self.network.lost)
         for _ in range(MAX_ITERATIONS):
-            calls = arrivals(self._users.system, self.load, self.network.nodes, failures, self.cold, workers_of)
-            model = self._users.response_times(calls, self._users.first_width(width), SharedResults())
+            calls = arrivals(self.system, self.load, self.network.nodes, failures, self.cold, workers_of)
+            model = ResponseTimes(self.network, calls, width, SharedResults(), self.cold)
             previous_failures = failures
             failures = {way: _failure_rates(way, model) for way in ways}
-            has_same_failures = all(
-                abs(failures[way].attempt - previous_failures[way].attempt) < TOLERANCE for way in ways
-            )
-            if self._users.iterate(model) and has_same_failures:
+            if all(abs(failures[way].attempt - previous_failures[way].attempt) < TOLERANCE for way in ways):
                 break
         return calls, model, failures
 
@@ -304,7 +323,7 @@ class NetworkState:
             first = self._grids[0]
             shared = first.shared if width_exponent < 0 else SharedResults()
             width = first.width * WIDTH_FACTOR**width_exponent
-            self._grids[width_exponent] = self._users.response_times(self.arrivals, width, shared)
+            self._grids[width_exponent] = ResponseTimes(self.network, self.arrivals, width, shared, self.cold)
         return self._grids[width_exponent]
 
     def _read(self, outcome_of: Callable[[ResponseTimes], Outcome]) -> ResponseTime:

@@ -40,7 +40,7 @@ class Readers(NamedTuple):
     number : int
         Readers on all nodes.
     slots : int
-        Messages that one reader handles at a time.
+        Messages that one of them handles at a time. The workers of a node with more threads count as one reader.
     work : ServiceTime
         The time for which a message takes a slot.
     rates : list of (float, float)
@@ -80,24 +80,34 @@ class Readers(NamedTuple):
         return from_cumulative(slowest_node(readers, copies, cdfs, counts))
 
 
+def message_rate(model: ConsumerView, part: Part) -> float:
+    """Return the messages per second that a consumer gets from its queues."""
+    return sum(
+        model.arrivals[queue.name].rate * share * call.share * call_copies(call, part, model.nodes[part.name])
+        for queue in model.system.parts.values()
+        for share, call in model.system._deliveries(queue)
+        if call.to == part.name
+    )
+
+
 def readers_of(model: ConsumerView, part: Part) -> dict[str, Readers]:
     """Return the "workers" and any "threads" that read partitions beside direct calls; nothing for other parts."""
     nodes = model.nodes[part.name]
     if part.name not in model.partitions or model.system._is_consumer(part.name) or not nodes:
         return {}
-    rate = sum(
-        model.arrivals[queue.name].rate * share * call.share * call_copies(call, part, nodes)
-        for queue in model.system.parts.values()
-        for share, call in model.system._deliveries(queue)
-        if call.to == part.name
-    )
-    number = nodes * min(part.workers, part.threads or part.workers)
-    shares = part.dealt_shares(model.partitions[part.name], nodes)
-    rates = [(rate * size / shares, size * count / shares) for size, count in dealt(shares, number)]
-    readers = {"workers": Readers(number, 1, model.occupied(part), rates, rate)}
+    rate = message_rate(model, part)
+    partitions = model.partitions[part.name]
+    shares = part.dealt_shares(partitions, nodes)
+
+    def dealt_to(number: int, slots: int, work: ServiceTime) -> Readers:
+        rates = [(rate * size / shares, size * count / shares) for size, count in dealt(shares, number)]
+        return Readers(number, slots, work, rates, rate)
+
+    per_node = part.readers_per_node(partitions, nodes)
+    groups = (nodes, part.workers) if per_node > part.workers else (nodes * per_node, 1)
+    readers = {"workers": dealt_to(*groups, model.occupied(part))}
     if part.threads:
-        slots = math.ceil(part.threads / part.workers)
-        readers["threads"] = Readers(number, slots, model.handling_time(part), rates, rate)
+        readers["threads"] = dealt_to(nodes * per_node, 1, model.handling_time(part))
     return {resource: own for resource, own in readers.items() if own.utilisation}
 
 

@@ -1,7 +1,7 @@
 """The load of the connection pools of a system, and the queue in which calls wait for a connection.
 
-A call holds its connection for its latency without queueing. A pool that is smaller than the server prevents queueing
-there, and a larger pool is not the bottleneck.
+A call holds its connection for the latency of the store under load. That includes the wait for a worker, which the
+pools themselves limit: no more calls are ahead than there are connections.
 """
 
 import math
@@ -11,12 +11,14 @@ from typing import NamedTuple
 
 from ..latency import Constant, Latency
 from ..stores.connection_limits import Pools
-from .burstiness import scv_of
-from .call_mix import CallFlow, flows_to, in_flight, mixed_latency, on_busiest_node
-from .components import Level, Part, Steps, System
+from .burstiness import scv_of, service_scv
+from .call_mix import CallFlow, ConnectedRules, flows_to, in_flight, mixed_latency, on_busiest_node
+from .components import FULL, Level, Part, Steps, System
+from .limited_waits import wait_behind_pools
 from .queueing import WorkerQueue, balanced_queue, isolated_queue
 from .regions import RegionalRules
 from .round_robin import round_robin_queue
+from .store_calls import store_use
 from .traffic import Arrivals, miss_ratio
 
 PoolName = tuple[str, str]
@@ -38,6 +40,8 @@ class PoolLoad(NamedTuple):
     node_share : float
         The busiest node's share of the owner's calls to the store.
     holding_time : Latency
+    added_seconds : float
+        The mean time that the store's load adds to the `holding_time`. It is included in `busy`.
     """
 
     owner: str
@@ -47,6 +51,7 @@ class PoolLoad(NamedTuple):
     rate: float
     node_share: float
     holding_time: Latency
+    added_seconds: float = 0.0
 
     @property
     def share(self) -> float:
@@ -62,7 +67,7 @@ class PoolLoad(NamedTuple):
 def pool_loads(
     system: System, arrivals: Mapping[str, Arrivals], nodes: Mapping[str, int], lost: tuple[Level, ...]
 ) -> dict[PoolName, PoolLoad]:
-    """Return the load of each pool and pooler that receives calls."""
+    """Return the load of each pool and pooler that receives calls, if the stores had their idle latency."""
     loads: dict[PoolName, PoolLoad] = {}
     for store in system.parts.values() if system.has_pools else ():
         callers = [part for part in system.parts.values() if store.name in part.pools]
@@ -106,6 +111,44 @@ def _pool_load(
         node_share=rate / sum(flow.rate for flow in flows),
         holding_time=mixed_latency(flows),
     )
+
+
+def under_load(
+    load: PoolLoad,
+    loads: Mapping[PoolName, PoolLoad],
+    store: Part,
+    calls: Arrivals,
+    nodes: int,
+    lost: tuple[Level, ...],
+) -> PoolLoad:
+    """Return one of the `pool_loads` with its store's latency under load. An overloaded store is judged by itself."""
+    is_pooler = load.owner == load.store
+    flows = [flow for flow in flows_to(store, calls, lost) if is_pooler or flow.caller == load.owner]
+    own_rate = sum(flow.rate for flow in flows)
+    utilisation = calls.rate / nodes / store.node_rate if store.rules is None else store_use(store, calls, lost)[0]
+    if utilisation >= FULL or not load.rate:
+        return load
+    seconds = 0.0
+    if isinstance(store.rules, ConnectedRules):
+        seconds = sum(flow.rate * store.rules.contention_seconds(utilisation, flow.write) for flow in flows) / own_rate
+    if (queue := store if store.rules is None else calls.workers) is not None and queue.latency.mean():
+        queue_nodes = nodes if store.rules is None else queue.nodes
+        groups = queue_nodes if queue._has_separate_queues else 1
+        work = queue.workers / queue.node_rate
+        scale = own_rate / groups / load.rate  # from the pools of the busiest node to those of a group of workers
+        others = [other for other in loads.values() if other.store == store.name != other.owner != load.owner]
+        are_all_pooled = sum(rate for call, rate in calls.by_call.items() if call.caller) >= calls.rate * (1 - 1e-9)
+        wait = wait_behind_pools(
+            workers=queue.workers * queue_nodes // groups,
+            load=own_rate / groups * work,
+            connections=math.ceil(scale * load.pools.total - 1e-9),
+            away=load.busy / load.rate / work - 1,
+            other_load=max(calls.rate - own_rate, 0.0) / groups * work,
+            other_connections=scale * sum(other.pools.total for other in others) if are_all_pooled else math.inf,
+            variation=(1 + service_scv(queue)) / 2,
+        )
+        seconds = max(seconds, work * wait)  # contention includes the wait
+    return load._replace(busy=load.busy + load.rate * seconds, added_seconds=seconds)
 
 
 def pool_queue(system: System, arrivals: Mapping[str, Arrivals], load: PoolLoad, busy: float) -> WorkerQueue:

@@ -7,7 +7,7 @@ from functools import cached_property, reduce
 
 import numpy as np
 
-from ..latency import Constant, Latency
+from ..latency import Constant, Exponential, Latency
 from .burstiness import service_scv
 from .components import FULL, Call, Part, Request, Steps
 from .correlated_waits import (
@@ -19,11 +19,12 @@ from .correlated_waits import (
 )
 from .fork_join import dealt, last_of_balanced, last_of_group, likely_counts, slowest_node, split_wait, wait_beyond
 from .grid import CELLS, NEVER, NO_DELAY, ServiceTime, Transform, discretize, from_masses, masses, sums
+from .limited_waits import wait_of_readers
 from .losses import busiest_share, call_copies
 from .network import Network
 from .outcomes import NO_CALL, OVERLOADED, Outcome, all_of_identical, cumulative, from_cumulative, no_faster_than
 from .partition_readers import after_partition
-from .pools import PoolLoad, PoolName, pool_loads, pool_queue, pools_prevent_queueing
+from .pools import PoolLoad, PoolName, pool_loads, pool_queue, pools_prevent_queueing, under_load
 from .queueing import (
     MAX_DOWNSTREAM_RATIO,
     WorkerQueue,
@@ -153,12 +154,14 @@ class ResponseTimes:
         for load in loads if part.name not in self._instant else ():
             if (queue := self._queue_of_pool(load)) is None:
                 return OVERLOADED
-            holding_time = discretize(load.holding_time, self.width)
+            holding_time = self._lengthened(discretize(load.holding_time, self.width), load.added_seconds)
             copies_per_pool = min(load.copies(copies), copies)
             if copies_per_pool > 1 and outcome.failed is None and outcome.served.any():  # they may wait for each other
                 outcome = Outcome(last_of_group(queue, holding_time, outcome.served, NO_DELAY, copies_per_pool))
                 copies = math.ceil(copies / copies_per_pool)
-            outcome = outcome.delayed_by(queue.wait(holding_time))
+            worker_wait = self.worker_wait(part) if part.rules is None else NO_DELAY
+            seconds = load.added_seconds if part.rules is None else 0.0
+            outcome = outcome.delayed_by(self._beyond_queue(queue.wait(holding_time), seconds, worker_wait))
         outcome = all_of_identical(outcome, copies) if copies > 1 else outcome
         if loads and outcome.failed is None and (last_copy := self._last_at_store(part, call)) is not None:
             return no_faster_than(outcome, last_copy)  # a pool spreads the copies, but the store still serves them all
@@ -201,7 +204,7 @@ class ResponseTimes:
 
     def _store_outcome(self, part: Part, call: Call) -> Outcome:
         """Return the outcome of one copy of a call to a store with its own rules."""
-        latency = store_latency(part, self.arrivals[part.name], self._lost, call, self.random_share(part))
+        latency = store_latency(part, self.arrivals[part.name], self._lost, call)
         if latency is None:
             return OVERLOADED
         if part.name in self._instant:
@@ -221,14 +224,6 @@ class ResponseTimes:
         if latency is None or not self.worker_wait(part).any():
             return OVERLOADED
         return Outcome(self._slowest_copy(part, Call(part.name, times=call.times), NO_DELAY, latency))
-
-    def open_share(self, part: Part) -> float:
-        """Return the share of a component's calls whose rate does not fall when they are slow."""
-        return 1.0
-
-    def random_share(self, part: Part) -> float:
-        """Return the share of a store's load at which its own model, which assumes random arrivals, is evaluated."""
-        return 1.0
 
     def _single_call(self, part: Part) -> Outcome:
         """Return the outcome of one call without a timeout."""
@@ -280,7 +275,7 @@ class ResponseTimes:
             return workers.nodes, workers.workers
         nodes = self.nodes[part.name]
         if part.name in self._partitioned:
-            return nodes * part.workers, 1
+            return (nodes, part.workers) if self._shares_workers(part) else (self._readers(part), 1)
         if part.routing == "shared":
             return 1, round(nodes / part._share_of_queue(self.nodes)) * part.workers
         return nodes, part.workers
@@ -299,23 +294,33 @@ class ResponseTimes:
         """The `partitions` of the consumers that get no direct calls, so that all their calls wait in them."""
         return {name: count for name, count in self.partitions.items() if self.system._is_consumer(name)}
 
+    def _readers(self, part: Part) -> int:
+        """Return the readers of a consumer's partitions on all its nodes."""
+        nodes = self.nodes[part.name]
+        return nodes * part.readers_per_node(self._partitioned[part.name], nodes)
+
+    def _shares_workers(self, part: Part) -> bool:
+        """Return whether a consumer has more readers of partitions than workers."""
+        return part.name in self._partitioned and self._readers(part) > self.nodes[part.name] * part.workers
+
     def loads(self, part: Part) -> list[tuple[float, float]]:
         """Return the mean busy workers of each kind of group, with the share of the calls that such groups receive."""
         calls = self.arrivals[part.name]
         part = self._workers(part)
         busy_workers = calls.rate / part.node_rate * part.workers
         if part._skew is None or (nodes := self.nodes[part.name]) < 2 or part.name in self._partitioned:
-            return self._dealt(part, busy_workers)
+            has_own_workers = part.name in self._partitioned and not self._shares_workers(part)
+            groups = self.nodes[part.name] * part.workers if has_own_workers else self.groups(part)[0]
+            return self._dealt(part, busy_workers, groups)
         share = calls.broadcast_share / nodes + (1 - calls.broadcast_share) * busiest_share(part, nodes)
         return [(busy_workers * share, share), (busy_workers * (1 - share) / (nodes - 1), 1 - share)]
 
-    def _dealt(self, part: Part, busy_workers: float) -> list[tuple[float, float]]:
-        groups, _ = self.groups(part)
+    def _dealt(self, part: Part, busy_workers: float, groups: int) -> list[tuple[float, float]]:
         busy_workers /= part._share_of_queue(self.nodes)  # its competitors in other regions count as equally busy
         partitions = groups
         if part.name in self._partitioned:
             partitions = part.dealt_shares(self._partitioned[part.name], self.nodes[part.name])
-        per_group, remainder = divmod(partitions, groups)  # some workers read one partition more than others
+        per_group, remainder = divmod(partitions, groups)  # some groups read one partition more than others
         sizes = [(per_group + 1, remainder), (per_group, groups - remainder)]
         return [(busy_workers * size / partitions, size * count / partitions) for size, count in sizes if size * count]
 
@@ -358,7 +363,8 @@ class ResponseTimes:
                 queues = [(1.0, round_robin_queue(self._in_turn(part), workers, load, service_scv(part), calls))]
             else:
                 sizes = calls.batch_sizes(groups)
-                queues = [(share, isolated_queue(workers, blocking * load, sizes)) for load, share in self.loads(part)]
+                loads = self._thread_loads(part)[1] if blocking > 1 else self.loads(part)
+                queues = [(share, isolated_queue(workers, load, sizes)) for load, share in loads]
             utilisation = min(blocking * self.utilisation(part), FULL)
             factor = regularity_factor(part, calls, groups, workers, utilisation)
             visits = mean_visits(self, part, self._repeat_rates[part.name])
@@ -387,13 +393,12 @@ class ResponseTimes:
     def _added_wait(self, store: Part) -> Transform:
         """Return the wait at a store beyond that of single, random arrivals, which its own latency includes."""
         calls = self.arrivals[store.name]
-        random_share = self.random_share(store)
-        if calls.workers is None or (max(calls.batches, default=1) == 1 and random_share == 1):
+        if calls.workers is None or max(calls.batches, default=1) == 1:
             return NO_DELAY
         wait = self.worker_wait(store)
-        if not wait.any() or not random_share:
+        if not wait.any():
             return wait
-        load = random_share * calls.rate / calls.workers.nodes / calls.workers.node_rate * calls.workers.workers
+        load = calls.rate / calls.workers.nodes / calls.workers.node_rate * calls.workers.workers
         included_wait = isolated_queue(calls.workers.workers, load, {1: 1.0}).wait(self.occupied(store))
         return wait_beyond(wait, included_wait)
 
@@ -468,8 +473,7 @@ class ResponseTimes:
             self._thread_wait(part)
             return rate * self.shared.held.get(part.name, 0.0) / threads
         group_threads, loads = self._thread_loads(part)
-        overall_share = 0.0 if part._has_thread_per_partition else rate * self.handling_time(part).mean / threads
-        return max(overall_share, *(load / group_threads for load, _ in loads))
+        return max(load for load, _ in loads) / group_threads
 
     @cached_property
     def _threaded_consumers(self) -> set[str]:
@@ -503,19 +507,24 @@ class ResponseTimes:
 
     def _thread_loads(self, part: Part) -> tuple[int, list[tuple[float, float]]]:
         """Return the threads of each queue of a consumer, and their `loads`."""
-        assert part.threads is not None
-        held_threads = self.arrivals[part.name].rate * self.handling_time(part).mean
-        if part._has_thread_per_partition:
-            return 1, [(held_threads / self._partitioned[part.name], 1.0)]
-        return math.ceil(part.threads / part.workers) * self.groups(part)[1], self._dealt(part, held_threads)
+        held_threads = self.arrivals[part.name].rate * (self.handling_time(part).mean + self._wait_of_readers(part))
+        if part.name in self._partitioned:
+            return 1, self._dealt(part, held_threads, self._readers(part))
+        return self.groups(part)[1], self._dealt(part, held_threads, 1)
+
+    def _wait_of_readers(self, part: Part) -> float:
+        """Return the mean seconds that a reader of partitions waits for a worker of the busiest node."""
+        if not self._shares_workers(part) or not part.latency.mean():
+            return 0.0
+        work = part.workers / part.node_rate
+        readers = math.ceil(min(self._readers(part), self._partitioned[part.name]) / self.nodes[part.name])
+        away = max(self.handling_time(part).mean / work - 1, 0.0)
+        wait = wait_of_readers(part.workers, self.utilisation(part) * part.workers, readers, away)
+        return work * wait * min((1 + service_scv(part)) / 2, 1.0)
 
     def _is_blocking(self, part: Part) -> bool:
         """Return whether each worker of a consumer has one thread, so that a message waits only once for both."""
-        if part.name not in self._threaded_consumers or not part.latency.mean():
-            return False
-        if part._has_thread_per_partition:
-            return self._partitioned[part.name] <= self.groups(part)[0]
-        return (part.threads or 0) <= part.workers
+        return part.name in self._threaded_consumers and bool(part.latency.mean()) and not self._shares_workers(part)
 
     def _blocking_factor(self, part: Part) -> float:
         """Return how many times as busy the workers of a consumer are because they wait for their calls."""
@@ -537,12 +546,11 @@ class ResponseTimes:
     def _share_of_wait_without_thread(self, part: Part) -> float:
         """Return the share of a node's queue for workers that lies beyond its spare threads.
 
-        A balancer's short queues do not last once all threads are taken, so their whole wait counts. The queues of
-        users are already limited by the threads.
+        A balancer's short queues do not last once all threads are taken, so their whole wait counts.
         """
         if self._threads_prevent_queueing(part):
             return 1.0
-        if not part.threads or part.rules is not None or not part._has_separate_queues or self.open_share(part) < 1:
+        if not part.threads or part.rules is not None or not part._has_separate_queues:
             return 0.0
         threads_away = self._mean_downstream(part) * part.node_rate
         return share_beyond_threads(part.workers, part.threads, self.utilisation(part), threads_away)
@@ -553,9 +561,26 @@ class ResponseTimes:
         if self._is_blocking(part) or not self.held(part):
             return NO_DELAY
         threads, loads = self._thread_loads(part)
-        work = self.handling_time(part)
+        seconds = self._wait_of_readers(part)
+        work = self._lengthened(self.handling_time(part), seconds)
         waits = (share * isolated_queue(threads, load, {1: 1.0}).wait(work) for load, share in loads)
-        return sum(waits, np.zeros_like(NEVER))
+        return self._beyond_queue(sum(waits, np.zeros_like(NEVER)), seconds, self.wait(part))
+
+    def _lengthened(self, work: ServiceTime, seconds: float) -> ServiceTime:
+        """Return a service time that includes a further wait with a mean of some seconds."""
+        if not seconds:
+            return work
+        wait = discretize(Exponential(seconds), self.width).transform
+        return from_masses(masses(work.transform * wait), self._step, work.mean + seconds)
+
+    def _beyond_queue(self, wait: Transform, seconds: float, worker_wait: Transform) -> Transform:
+        """Return what a wait for a reader or a connection, which then waits some seconds, adds to a callee's queue.
+
+        That queue has no limit, so it includes the calls that wait before it for lack of workers.
+        """
+        if not seconds or not worker_wait.any():
+            return wait
+        return wait_beyond(wait * discretize(Exponential(seconds), self.width).transform, worker_wait)
 
     def _thread_wait(self, part: Part) -> Transform:
         """Return the transform of the wait for a thread, whose service time is the whole response time.
@@ -611,7 +636,13 @@ class ResponseTimes:
     @cached_property
     def pools(self) -> Mapping[PoolName, PoolLoad]:
         """The load of each pool and pooler."""
-        return pool_loads(self.system, self.arrivals, self.nodes, self._lost)
+        loads = pool_loads(self.system, self.arrivals, self.nodes, self._lost)
+        return {
+            (owner, store): under_load(
+                load, loads, self.system.parts[store], self.arrivals[store], self.nodes[store], self._lost
+            )
+            for (owner, store), load in loads.items()
+        }
 
     def _pools_prevent_queueing(self, part: Part) -> bool:
         return bool(self.pools) and pools_prevent_queueing(part, self.arrivals[part.name], self.pools)
@@ -619,13 +650,9 @@ class ResponseTimes:
     def _queue_of_pool(self, load: PoolLoad) -> WorkerQueue | None:
         """Return the queue for the connections of one pool; None if the pool is too small."""
         if (name := (load.owner, load.store)) not in self._pool_queues:
-            self._pool_queues[name] = self._pool_queue(load)
+            busy = load.busy / load.pools.processes
+            self._pool_queues[name] = pool_queue(self.system, self.arrivals, load, busy) if load.share < FULL else None
         return self._pool_queues[name]
-
-    def _pool_queue(self, load: PoolLoad) -> WorkerQueue | None:
-        if load.share >= FULL:
-            return None
-        return pool_queue(self.system, self.arrivals, load, load.busy / load.pools.processes)
 
     # ---- parallel calls
 

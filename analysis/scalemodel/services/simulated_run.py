@@ -55,11 +55,7 @@ class SystemRun:
     def __call__(self, seed: int) -> tuple[Tally, Floats]:
         """Return the counts per time slice, and each component's jobs per second, busy workers and held threads."""
         max_new_jobs = self.tables.max_new_jobs
-        system = self.tables.initial_state(
-            int(streams.stream(seed, 2 * _FIRST_REQUEST_TYPE_STREAM).integers(2**64, dtype=np.uint64))
-        )
-        system = self._with_larger_tables(system, _INITIAL_JOBS + max_new_jobs)
-        system = system._replace(ended=np.zeros(_REQUESTS_PER_TALLY + max_new_jobs, kernels.ENDED))
+        system = started(self.tables, seed, _REQUESTS_PER_TALLY, self.max_jobs)
         shape = SLICES, len(self.groups)
         tally = Tally(*(np.zeros((*shape, n), kind) for n, kind in ((BINS, int), (1, int), (2, float), (2, int))))
         with Stage("Simulating", self.source.duration, "s", shown=self.progress) as stage:
@@ -71,7 +67,7 @@ class SystemRun:
                     kinds = kinds[consumed_arrivals:]
                     self._count(system, tally)
                     if not done and system.clock[0]["room"] < max_new_jobs:
-                        system = self._with_larger_tables(system, len(system.jobs))
+                        system = with_larger_tables(system, len(system.jobs), self.max_jobs)
                 stage.done = min(end_time, self.source.duration)
         parts = system.parts[:-1]
         return tally, np.concatenate([parts["jobs"], parts["worked"], parts["held"]]) / self.source.duration
@@ -99,7 +95,7 @@ class SystemRun:
     def _count(self, system: kernels.System, tally: Tally) -> None:
         clock = system.clock[0]
         arrival_times, answer_times, groups = (
-            np.ascontiguousarray(system.ended[: clock["ended"]][name]) for name in kernels.ENDED.names or ()
+            np.ascontiguousarray(system.ended[: clock["ended"]][name]) for name in ("came", "answered", "root")
         )
         clock["ended"] = 0
         count(
@@ -112,23 +108,31 @@ class SystemRun:
             *tally,
         )
 
-    def _with_larger_tables(self, system: kernels.System, extra_jobs: int) -> kernels.System:
-        """Return the system with larger tables for jobs and events."""
-        size = len(system.jobs)
-        clock = system.clock[0]
-        if size + extra_jobs > self.max_jobs:
-            raise Overloaded(
-                f"more than {self.max_jobs // 2 / 1e6:.3g} million requests are in flight because the system is "
-                "overloaded; lower the load or shorten the simulation"
-            )
-        jobs = np.concatenate([system.jobs, np.zeros(extra_jobs, kernels.JOB)])
-        jobs["behind"][size:] = np.append(np.arange(size + 1, size + extra_jobs), clock["unused"])
-        clock["unused"] = size
-        clock["room"] += extra_jobs
-        times, event_targets = (
-            np.concatenate([old, np.zeros(2 * extra_jobs, old.dtype)]) for old in (system.times, system.whom)
+
+def started(tables: SimulationTables, seed: int, requests_per_pause: int, max_jobs: int) -> kernels.System:
+    """Return the state in which a run starts. The kernel pauses whenever some requests have finished."""
+    random = int(streams.stream(seed, 2 * _FIRST_REQUEST_TYPE_STREAM).integers(2**64, dtype=np.uint64))
+    system = with_larger_tables(tables.initial_state(random), _INITIAL_JOBS + tables.max_new_jobs, max_jobs)
+    return system._replace(ended=np.zeros(requests_per_pause + tables.max_new_jobs, kernels.ENDED))
+
+
+def with_larger_tables(system: kernels.System, extra_jobs: int, max_jobs: int) -> kernels.System:
+    """Return the system with larger tables for jobs and events."""
+    size = len(system.jobs)
+    clock = system.clock[0]
+    if size + extra_jobs > max_jobs:
+        raise Overloaded(
+            f"more than {max_jobs // 2 / 1e6:.3g} million requests are in flight because the system is "
+            "overloaded; lower the load or shorten the simulation"
         )
-        return system._replace(jobs=jobs, times=times, whom=event_targets)
+    jobs = np.concatenate([system.jobs, np.zeros(extra_jobs, kernels.JOB)])
+    jobs["behind"][size:] = np.append(np.arange(size + 1, size + extra_jobs), clock["unused"])
+    clock["unused"] = size
+    clock["room"] += extra_jobs
+    times, event_targets = (
+        np.concatenate([old, np.zeros(2 * extra_jobs, old.dtype)]) for old in (system.times, system.whom)
+    )
+    return system._replace(jobs=jobs, times=times, whom=event_targets)
 
 
 class AllCores(Executor):

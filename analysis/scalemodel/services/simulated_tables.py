@@ -53,6 +53,8 @@ class _Operation(NamedTuple):
     """What the call states besides its callee and its number: its side, latency, round trip and region."""
     is_fill: bool = False
     """Whether the operation stores an item in a cache."""
+    is_tied: bool = False
+    """Whether the caller is a connection or a reader of partitions, which belongs to one of the component's nodes."""
 
 
 class _Pool(NamedTuple):
@@ -72,32 +74,31 @@ class SimulationTables:
         The requests and then the queues whose latencies are counted. They own the first operations.
     parts : mapping of str to Part
         The components, and then one for each connection pool. It has a thread for each connection, and no work.
-        Last comes one for each queue with a delivery delay, or with partitions that share their workers.
+        Last comes one for each queue with a delivery delay, and for the readers of partitions that share workers.
     for_messages : SimulationTables, optional
-        Those of the network in which lags are measured, if that is another one.
+        Those of the network in which lags are measured, if that is another one and `has_lags` is true.
     """
 
-    def __init__(self, state: NetworkState, outage: Outage | None = None) -> None:
-        has_users = any(request.users for request in state.system.requests)
-        system = self.system = state.response_times.system if has_users else state.system  # with the users' rates
+    def __init__(self, state: NetworkState, outage: Outage | None = None, *, has_lags: bool = True) -> None:
+        system = self.system = state.system
         self.network = state.network
         self.load = state.load
         self.outage = outage
-        self.for_messages = None if state.for_messages is None else SimulationTables(state.for_messages, outage)
+        other_state = state.for_messages if has_lags else None
+        self.for_messages = None if other_state is None else SimulationTables(other_state, outage)
         self._cold = state.cold
         workers_of = partial(as_workers, lost=state.network.lost)
         self._arrivals = arrivals(system, state.load, state.network.nodes, {}, state.cold, workers_of)
         self._random_shares = {
-            name: state.response_times.random_share(part) if has_users else 1.0
-            for name, part in system.parts.items()
-            if part.rules is not None
+            name: state.latency_load_share(name) for name, part in system.parts.items() if part.rules is not None
         }
         consumer_calls = {name: part.consumer for name, part in system.parts.items() if part.consumer}
         self._readers = {call.to: system.parts[name] for name, call in consumer_calls.items()}
         self.pools = {name: self._pool(part) for name, part in system.parts.items()}
         self.parts = dict(system.parts)
         self.connection_pools: dict[PoolName, str] = {}
-        self._pools_per_caller: dict[str, int] = {}
+        self._pools_per_process: dict[str, int] = {}
+        self._pools_of_nodes = set[str]()
         self._add_connection_pools()
         if sum(pool.queues for pool in self.pools.values()) > MAX_NODES:
             raise InputError(f"the system has more than {MAX_NODES:,} nodes; simulate a part of it")
@@ -138,11 +139,10 @@ class SimulationTables:
         threads = part.threads or 0
         queue = self._readers.get(part.name)
         if queue is not None and queue.partitions is not None:
-            if part._has_thread_per_partition:
-                threads = math.ceil(queue.partitions / max(nodes, 1))
-            elif 0 < threads < part.workers:  # the threads read the partitions, and always find a worker
-                return _Pool(nodes * threads, math.ceil(part.workers / threads), 1)
-            return _Pool(nodes * part.workers, 1, math.ceil(threads / part.workers))
+            readers = part.readers_per_node(queue.partitions, nodes)
+            if readers > part.workers:  # they are a component of their own
+                return _Pool(nodes, part.workers, readers)
+            return _Pool(nodes * readers, 1, min(threads, 1))
         if queue is not None or part.routing == "shared":
             return _Pool(min(nodes, 1), nodes * part.workers, nodes * threads)
         return _Pool(nodes, part.workers, threads)
@@ -164,7 +164,8 @@ class SimulationTables:
             self.parts[name] = Part(name, routing="key")
             self.pools[name] = _Pool(load.pools.processes * pools_per_process, _UNLIMITED_WORKERS, load.pools.size)
             if owner != store and self.pools[owner].queues == load.pools.processes:
-                self._pools_per_caller[name] = pools_per_process
+                self._pools_of_nodes.add(name)
+            self._pools_per_process[name] = pools_per_process
 
     def _add_delivery(self, queue: Part) -> Steps:
         """Add a component in which the messages of a queue wait for their delivery, and return the call to it."""
@@ -182,14 +183,22 @@ class SimulationTables:
         pool = self.connection_pools.get((call.caller, call.to)) or self.connection_pools.get((call.to, call.to))
         if pool and pool != caller:
             return _Operation(pool, ((inner_call,),))
-        partitions = self.parts[queue].partitions if queue and part._has_thread_per_partition else None
-        if partitions and partitions > self.pools[call.to].queues:  # a message first waits for its partition
-            name = f"\0{queue}"  # no component has such a name
-            self.parts[name] = Part(name, routing="key")
-            self.pools[name] = _Pool(partitions, 1, 1)
-            return _Operation(name, ((inner_call,),))
+        nodes = self.pools[call.to].queues
+        readers = f"\0{call.to}"  # no component has such a name
+        if queue and self._readers[call.to].partitions and self.pools[call.to].threads > part.workers:
+            self.parts[readers] = Part(readers, routing="key")
+            self.pools[readers] = _Pool(nodes * self.pools[call.to].threads, 1, 1)
+            return _Operation(readers, ((inner_call,),), queue)
+        has_pool_per_node = (
+            caller == pool and part._skew is None and self._pools_per_process[caller] == nodes and part.routing == "key"
+        )
         return _Operation(
-            call.to, part.calls, queue, node, replace(inner_call, to="", write=call.write and part.rules is not None)
+            part=call.to,
+            calls=part.calls,
+            queue=queue,
+            node=node,
+            call=replace(inner_call, to="", write=call.write and part.rules is not None),
+            is_tied=has_pool_per_node or caller == readers,
         )
 
     def _rows(self, call: Call, queue: str, caller: str) -> Iterator[tuple[float, int, int]]:
@@ -248,8 +257,9 @@ class SimulationTables:
             row["first_node"] = row["first_pooled"] = first_nodes[(*part._competitors, part.name)[0]]
             row["nodes"] = pool.queues
             row["partitions"] = pool.queues if part._has_separate_queues else 0
-            if part.name in self._pools_per_caller:
-                row["partitions"] = -self._pools_per_caller[part.name]
+            row["tied"] = operation.is_tied
+            if part.name in self._pools_of_nodes:
+                row["partitions"] = -self._pools_per_process[part.name]
             elif operation.queue:
                 row["partitions"] = part.dealt_shares(
                     parts[operation.queue].partitions or 0, self.network.nodes.get(part.name, 1)
@@ -344,10 +354,13 @@ class SimulationTables:
         for kind, request in enumerate(self.system.requests):
             if request.users:
                 users = users_in_region(request, self.load)
+                think_time = users_at(request, self.load)[1]
                 operations["think"][kind] = len(latencies)
-                latencies.append(Exponential(users_at(request, self.load)[1]))
-                # Every user starts at the beginning of a think time.
-                event_times.append(latencies[-1].quantile((np.arange(users) + 0.5) / users))
+                latencies.append(Exponential(think_time))
+                # By Little's law, so many users think in the steady state. The others send a request at once.
+                thinking = min(round(self.load * request.rate * think_time), users)
+                event_times.append(np.zeros(users - thinking))
+                event_times.append(latencies[-1].quantile((np.arange(thinking) + 0.5) / thinking))
                 event_targets.append(np.full(users, kernels.ASK + kind))
         order = np.argsort(np.concatenate(event_times), kind="stable")
         clock["events"] = len(order)

@@ -24,6 +24,7 @@ from .network_state import NetworkState
 from .simulated_run import MAX_JOBS, SystemRun
 from .simulated_tables import Outage, SimulationTables
 from .situations import SystemSituation, adapted, cold_caches
+from .user_state import state_of
 
 DEFAULT_CALLS = 10_000_000
 """Mean number of calls in a run."""
@@ -129,7 +130,7 @@ def simulate(
 
     Users pause for an exponentially distributed time. A call goes to the node that the `routing` of its component
     picks. By key, that is a random node, and the node with the hot key of a cache's trace more often. With
-    `partitions`, each worker of a consumer reads its own. A request waits for all its parallel calls, even if one has
+    `partitions`, each thread or worker reads its own. A request waits for all its parallel calls, even if one has
     failed.
 
     Parameters
@@ -166,7 +167,7 @@ def simulate(
         _check.known(outage.component, system.parts, f"component {outage.component!r}")
     system = adapted(system, situation)
     states = [
-        NetworkState(network, situation.load, cold_caches(system, situation))
+        state_of(network, situation.load, cold_caches(system, situation))
         for network in networks(system, situation.lost, joins_routes=False)
     ]
     state = max(states, key=_highest_utilisation) if len(states) > 1 else states[0]

@@ -90,11 +90,25 @@ def scaled(system: System, load: float, lost: tuple[Level, ...] = ()) -> System:
     state = SystemState(system, load)
     limit = min(system.utilisation or TARGET_UTILISATION, TARGET_UTILISATION)
     needed_nodes = {
-        name: state.even_rate(name) / consumed_rate(system, part, load, lost) / limit
+        name: _nodes_for_messages(system, part, state.even_rate(name) / limit, load, lost)
         for name, part in system.parts.items()
         if part.scale
     }
     return _with_consumers(system, needed_nodes, lost)
+
+
+def _nodes_for_messages(system: System, part: Part, rate: float, load: float, lost: tuple[Level, ...]) -> float:
+    """Return the nodes whose workers and threads keep up with a rate, if each reads whole partitions."""
+    for_workers = rate / part.node_rate
+    for_threads = rate / _thread_rate(system, part, load, lost)
+    shares_workers = (part.threads or 0) > part.workers
+    workers = replace(part, has_derived_workers=True) if shares_workers else part
+    threads = replace(part, workers=part.threads or part.workers, has_derived_workers=False)
+    needs = [for_workers, for_threads]
+    for partitions in partitions_for(system, part):
+        needs += [nodes_for_partitions(workers, for_workers, partitions)]
+        needs += [nodes_for_partitions(threads, for_threads, partitions)] if for_threads else []
+    return max(needs)
 
 
 def with_waiting_consumers(system: System, observed: Collection[str]) -> System:
@@ -115,10 +129,14 @@ def with_waiting_consumers(system: System, observed: Collection[str]) -> System:
 
 def consumed_rate(system: System, part: Part, load: float, lost: tuple[Level, ...] = ()) -> float:
     """Return the calls per second that each node adds. The threads of a consumer also wait for its own calls."""
+    return min(part.node_rate, _thread_rate(system, part, load, lost))
+
+
+def _thread_rate(system: System, part: Part, load: float, lost: tuple[Level, ...]) -> float:
     if part.threads is None or part._has_thread_per_partition or not system._is_consumer(part.name):
-        return part.node_rate
+        return math.inf
     seconds = SystemState(system, load, lost).handling_seconds(part.name)
-    return min(part.node_rate, part.threads / seconds) if seconds else part.node_rate
+    return part.threads / seconds if seconds else math.inf
 
 
 def fully_scaled(system: System, lost: tuple[Level, ...] = ()) -> System:
@@ -133,10 +151,7 @@ def _with_consumers(system: System, needed_nodes: Mapping[str, float], lost: tup
 
 def _nodes(system: System, part: Part, needed_nodes: float, lost: tuple[Level, ...]) -> int:
     """Return the number of nodes that leaves enough after the failures, up to the maximum."""
-    partition_needs = [
-        nodes_for_partitions(part, needed_nodes, partitions) for partitions in partitions_for(system, part)
-    ]
-    needed_after_failures = min(max(needed_nodes, *partition_needs, 0.0), max_nodes(system, part))
+    needed_after_failures = min(needed_nodes, max_nodes(system, part))
     whole_nodes = math.ceil(needed_after_failures - 1e-9)
     nodes = max(part.nodes, min(part.grown(whole_nodes), max_nodes(system, part)))
     is_consumer = any(queue.consumer is not None and queue.consumer.to == part.name for queue in system.parts.values())
@@ -157,7 +172,8 @@ def _even_nodes_left(system: System, part: Part, nodes: int, lost: tuple[Level, 
 def max_nodes(system: System, part: Part) -> int:
     """Return the maximum number of nodes of a consumer, which the partitions of its queue also limit."""
     assert part.scale is not None
-    partition_limits = [math.ceil(partitions / part.workers) for partitions in partitions_for(system, part)]
+    busy_readers = min(part.threads or part.workers, part.workers)
+    partition_limits = [math.ceil(partitions / busy_readers) for partitions in partitions_for(system, part)]
     return max(min([part.scale.max_replicas, *partition_limits]), part.nodes)
 
 

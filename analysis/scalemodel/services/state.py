@@ -14,6 +14,7 @@ from .queue_rules import QueueRules, scarcest_limit
 from .response_times import ResponseTimes
 from .store_calls import store_use
 from .traffic import Arrivals, FailureRates
+from .user_state import state_of
 
 MIN_REQUEST_RATE = 1e-6
 """Users whose responses never arrive have a rate below this, which counts as none."""
@@ -50,11 +51,17 @@ class SystemState:
         self.cold = cold
         self.lost = lost
         self.nodes = {name: nodes_left(part, lost) for name, part in system.parts.items()}
-        self.placements = [
-            NetworkState(network, load, cold, after_outage=after_outage) for network in networks(system, lost)
-        ]
+        self._after_outage = after_outage
         self._requests = {request.name: request for request in system.requests}
         self._utilisations: dict[str, float] = {}
+
+    @cached_property
+    def placements(self) -> list[NetworkState]:
+        """The state of the network for each placement of the failures."""
+        return [
+            state_of(network, self.load, self.cold, after_outage=self._after_outage)
+            for network in networks(self.system, self.lost)
+        ]
 
     def _copies(self, name: str) -> list[tuple[NetworkState, str]]:
         """Return the copies of a component in all regions, for each placement of the failures."""
@@ -162,15 +169,13 @@ class SystemState:
 
     def handling_seconds(self, name: str) -> float:
         """Return the mean time of a consumer's work and calls for one message."""
-        return max(
-            state.response_times.handling_time(state.system.parts[copy]).mean for state, copy in self._busy_copies(name)
-        )
+        return max(state.handling_seconds(copy) for state, copy in self._busy_copies(name))
 
     @cached_property
     def pools(self) -> Mapping[PoolName, PoolLoad]:
         """The load of each pool and pooler, as if it were everywhere as full as in the region where it is fullest."""
         fullest: dict[PoolName, PoolLoad] = {}
-        for load in (load for state in self.placements for load in state.response_times.pools.values()):
+        for load in (load for state in self.placements for load in state.pools.values()):
             owner, store = original_name(load.owner), original_name(load.store)
             if (owner, store) not in fullest or load.share > fullest[owner, store].share:
                 pools = load.pools if owner == store else load.pools._replace(processes=max(self.nodes[owner], 1))
@@ -242,6 +247,7 @@ class SystemState:
     def busiest_of(self, names: Collection[str]) -> str:
         """Return the busiest of the named components."""
         overloaded = {name for name in names if self.use(name) >= FULL}
+        overloaded = {name for name in overloaded if not self.is_asked_by_users(name)} or overloaded
         causes = [
             name for name in overloaded if self.utilisation(name) >= FULL or overloaded.isdisjoint(self.below(name))
         ]
@@ -278,7 +284,7 @@ class SystemState:
     def served_share(self, request: str) -> float:
         """Return the share of a request type of which no call fails, over all regions."""
         return min(
-            math.fsum(origin.share * state.response(origin.name).served for origin in state.network.origins[request])
+            math.fsum(origin.share * state.served_share(origin.name) for origin in state.network.origins[request])
             for state in self.placements
         )
 

@@ -3,45 +3,30 @@
 import math
 from collections.abc import Collection, Mapping
 from contextlib import suppress
-from dataclasses import replace
 from functools import lru_cache
 from typing import NamedTuple
 
 from .._base.progress import Stage
 from ..capacity.simulated import Simulated
-from .burstiness import callers_first, scv_of
-from .call_mix import ConnectedRules
-from .components import FULL, Call, System, Targets
+from .burstiness import callers_first
+from .components import FULL, System
 from .network_state import NetworkState, ResponseTime
-from .pools import PoolLoad
 from .simulated_run import Overloaded
 from .simulated_tables import SimulationTables
 from .simulation import PERCENTILES, SimulatedSystem, simulate_copies
-from .state import MIN_REQUEST_RATE
-from .store_calls import store_latency
-from .users import users_in_region
+from .user_runs import MAX_CALLS, MIN_P99S_PER_RUN, MIN_RESPONSES, SEED, RunInput
 
 USUAL_CALLS = 1_000_000
-MAX_CALLS = 3_000_000
-"""The calls of a trial, and the most to which a rare or slow request can extend it."""
-
-MIN_RESPONSES = 800
-"""The responses from which a percentile is read."""
+"""The calls of a trial, unless a rare or slow request extends it."""
 
 RESPONSE_MARGIN = 1.25
 """The responses that a trial plans for, as a multiple of those needed. It drops its warm-up, and arrivals vary."""
 
-MIN_P99S_PER_TRIAL = 20
-"""A trial lasts at least this many times a p99, because the system starts empty."""
-
-MAX_JOBS = 2 * MAX_CALLS // MIN_P99S_PER_TRIAL
+MAX_JOBS = 2 * MAX_CALLS // MIN_P99S_PER_RUN
 """Twice the calls in progress that such a trial can have without an overload."""
 
 LATE_SLICES = 4
 """The last time slices, out of 128, which show the state in which a trial ends."""
-
-SEED = 25
-"""Differs from the default seed of `simulate`, so that the two are independent."""
 
 
 class Percentile(NamedTuple):
@@ -60,7 +45,7 @@ class Trial(NamedTuple):
     percentiles : mapping of str to (mapping of str to Percentile)
         By request or queue, and by a name such as "p99". Those with too few responses are left out.
     collapsed : str
-        The component whose pool does not keep up, or that retries keep overloaded at the end; empty if there is none.
+        The component that retries keep overloaded at the end; empty if there is none.
     is_too_short : bool
         Whether a collapse is possible, but the trial would need too many calls to show it.
     """
@@ -78,71 +63,22 @@ def has_retries(system: System) -> bool:
 def trial_of(state: NetworkState, subjects: Collection[str]) -> Trial:
     """Simulate a network for long enough to judge some requests and queues, as far as `MAX_CALLS` allows."""
     call_rate = math.fsum(calls.rate for calls in state.arrivals.values())
-    has_stuck_users = any(
-        request.users and state.requests[request.name] <= MIN_REQUEST_RATE * state.load
-        for request in state.system.requests
-        if users_in_region(request, state.load)
-    )
-    if not call_rate or has_stuck_users:  # the calls per second of a simulation would be unknown
+    if not call_rate:
         return Trial({})
     max_seconds = MAX_CALLS / call_rate
-    if owner := _owner_of_overloaded_pool(state, call_rate):
-        return Trial({}, owner)
     needed_seconds = {name: _seconds_needed(state, name) for name in subjects}
     feasible_seconds = {name: seconds for name, seconds in needed_seconds.items() if seconds <= max_seconds}
     durations = [USUAL_CALLS / call_rate, *feasible_seconds.values()]
     is_too_short = False
     if can_collapse := _overloaded_after_outage(state) is not None:
         patience = max(part.timeout * part.attempts for part in state.system.parts.values() if part.timeout < math.inf)
-        is_too_short = MIN_P99S_PER_TRIAL * patience > max_seconds
-        durations += [] if is_too_short else [MIN_P99S_PER_TRIAL * patience]
+        is_too_short = MIN_P99S_PER_RUN * patience > max_seconds
+        durations += [] if is_too_short else [MIN_P99S_PER_RUN * patience]
     if not feasible_seconds and (is_too_short or not can_collapse):
         return Trial({}, is_too_short=is_too_short)
-    trial = _simulated(_Run(state, max(durations)))
+    trial = _simulated(RunInput(state, max(durations)))
     percentiles = {name: own for name, own in trial.percentiles.items() if name in feasible_seconds}
     return Trial(percentiles, trial.collapsed, is_too_short)
-
-
-def _owner_of_overloaded_pool(state: NetworkState, call_rate: float) -> str:
-    """Return a component whose calls need more connections than its pool has, beyond chance; empty if there is none.
-
-    A slower call can hide the backlog from a percentile for hours. The busy share shows it in a short run, because
-    a run also finishes the calls that wait at its end.
-    """
-    pools = state.response_times.pools.values()
-    # Users slow down with their calls, and may keep a pool full. A run reports only the fullest pool of an owner.
-    owners_with_users = {load.owner for load in pools if state.open_share(load.store) < 1}
-    loads = [load for load in pools if load.owner not in owners_with_users and _can_overflow(state, load)]
-    if not loads:
-        return ""
-    duration = MAX_JOBS / 2 / call_rate
-    try:
-        result = simulate_copies(SimulationTables(state), duration, MAX_JOBS, [SEED])
-    except Overloaded:  # by a huge batch
-        return ""
-    shares = dict(zip(result._columns["component"], result._columns["pool"], strict=True))
-    for load in loads:
-        standard_error = math.sqrt((1 + scv_of(load.holding_time)) / (load.rate * duration))
-        if shares[load.owner] > 1 + 2 * standard_error:
-            return load.owner
-    return ""
-
-
-def _can_overflow(state: NetworkState, load: PoolLoad) -> bool:
-    """Return whether a pool is too small for the latency that its store has under load.
-
-    That latency includes waits that the pool may prevent, so it is an upper bound.
-    """
-    store = state.system.parts[load.store]
-    if not isinstance(store.rules, ConnectedRules):
-        return False
-    lost = state.network.lost
-    delays = [
-        latency.mean() - idle.mean()
-        for write, idle in zip((False, True), store.rules.idle_latencies(lost), strict=True)
-        if (latency := store_latency(store, state.arrivals[store.name], lost, Call(store.name, write=write)))
-    ]
-    return load.busy + load.rate * max(delays, default=0.0) >= FULL * load.pools.total
 
 
 def _modelled(state: NetworkState, name: str) -> ResponseTime:
@@ -157,7 +93,7 @@ def _seconds_needed(state: NetworkState, name: str) -> float:
         rate = state.message_rate(name) * (consumer.share if consumer else 0.0)
     response = _modelled(state, name)
     p99 = response.quantile(0.99 * response.served)
-    return max(RESPONSE_MARGIN * MIN_RESPONSES / rate, MIN_P99S_PER_TRIAL * p99) if rate else math.inf
+    return max(RESPONSE_MARGIN * MIN_RESPONSES / rate, MIN_P99S_PER_RUN * p99) if rate else math.inf
 
 
 def _overloaded_after_outage(state: NetworkState) -> NetworkState | None:
@@ -168,35 +104,16 @@ def _overloaded_after_outage(state: NetworkState) -> NetworkState | None:
     return failed_state if max(map(failed_state.busy, state.system.parts)) >= FULL else None
 
 
-class _Run:
-    """The input of a trial. Networks that differ only in targets and prices are equal, and are simulated once."""
-
-    def __init__(self, state: NetworkState, duration: float) -> None:
-        self.state: NetworkState | None = state
-        self.duration = duration
-        requests = tuple(replace(request, targets=Targets()) for request in state.system.requests)
-        parts = tuple(replace(part, price=None, targets=Targets()) for part in state.system.parts.values())
-        nodes = tuple(state.network.nodes.values())
-        self._key = requests, parts, nodes, state.network.lost, state.load, state.cold, duration
-
-    def __hash__(self) -> int:
-        return hash(self._key)
-
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, _Run) and self._key == other._key
-
-
 @lru_cache(maxsize=256)
-def _simulated(run: _Run) -> Trial:
-    state, run.state = run.state, None  # the cache must not keep its grids
-    assert state is not None
+def _simulated(run: RunInput) -> Trial:
+    state = run.take_state()
     failed_state = _overloaded_after_outage(state)
     try:
         with Stage("Confirming by simulation"):
-            result = simulate_copies(SimulationTables(state), run.duration, MAX_JOBS, [SEED])
+            result = simulate_copies(SimulationTables(state), run.length, MAX_JOBS, [SEED])
     except Overloaded:
         if failed_state is None:
-            return Trial(_growing_percentiles(state, run.duration))
+            return Trial(_growing_percentiles(state, run.length))
         return Trial({}, _root_cause(failed_state))
     results = {**result.requests, **result.lags}
     if failed_state is not None and any(_ends_in(own, name, state, failed_state) for name, own in results.items()):

@@ -157,6 +157,9 @@ class ClusterModel(MeasuredCluster):
         """Return the cluster itself."""
         return self
 
+    def enlarged(self, missed: Check) -> None:
+        """Return None: the knob of a cluster tries all its sizes."""
+
     def knobs(self, missed: Check) -> Iterator[Knob[Self]]:
         """Propose the number of nodes, unless moving replicas or slots between today's nodes is enough.
 

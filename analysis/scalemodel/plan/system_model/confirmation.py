@@ -14,7 +14,7 @@ from ...services.network_state import NetworkState
 from ...services.situations import state_in
 from ...services.state import SystemState
 from ...services.trial import has_retries, trial_of
-from ...services.users import users_in_region
+from ...services.users import has_users
 from .measurements import LAGS, PERCENTILES, TIMES, UTILISATION, MeasuredSystem
 
 MIN_MODEL_ERROR = 1.1
@@ -82,7 +82,9 @@ def confirm_headroom(model: MeasuredSystem) -> Confirmation:
 
 
 def _time_targets(model: MeasuredSystem) -> list[Target]:
-    return [target for target in model.targets if target.metric in TIMES and target.limit is not None]
+    """Return the latency targets that the model judges. Those of a group with users are simulated already."""
+    targets = (target for target in model.targets if target.metric in TIMES and target.limit is not None)
+    return [target for target in targets if not has_users(model.home(target).system)]
 
 
 def _needs_simulation(model: MeasuredSystem) -> bool:
@@ -163,8 +165,7 @@ def _is_milder(situation: Situation, other: Situation, system: System) -> bool:
 def _copies(state: NetworkState, target: Target) -> list[str]:
     if target.metric in LAGS:
         return [copy for copy in state.network.copies[target.subject] if state.message_rate(copy)]
-    requests = (state.network.requests[origin.name] for origin in state.network.origins[target.subject])
-    return [request.name for request in requests if not request.users or users_in_region(request, state.load)]
+    return [origin.name for origin in state.network.origins[target.subject]]
 
 
 def _modelled(state: NetworkState, target: Target) -> float:

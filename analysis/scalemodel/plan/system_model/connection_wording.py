@@ -21,9 +21,10 @@ def pool_sentence(state: SystemState, name: str) -> str:
     load = state.fullest_pool(name)
     assert load is not None
     size_text = f"{load.pools.processes:,} × {load.pools.size:,}"
+    busy_text = f"{load.busy:,.{int(round(load.busy) == load.pools.total)}f}"
     if load.owner == load.store:
-        return f"Calls to {name} need {load.busy:,.0f} connections, and its pooler has {size_text}."
-    return f"Calls to {load.store} need {load.busy:,.0f} connections, and {name} has {size_text}."
+        return f"Calls to {name} need {busy_text} connections, and its pooler has {size_text}."
+    return f"Calls to {load.store} need {busy_text} connections, and {name} has {size_text}."
 
 
 def pool_wait_sentence(state: SystemState, components: Collection[str]) -> str:

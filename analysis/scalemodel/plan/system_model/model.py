@@ -81,6 +81,9 @@ IDLE_LOAD = 1e-3
 IDLE_NODES_FACTOR = 32
 """Share of the load and multiple of the nodes with which no request waits."""
 
+NODE_FACTORS = (2, 4, IDLE_NODES_FACTOR)
+"""Multiples of all nodes that are tried before a latency counts as beyond the help of nodes."""
+
 RELIEVED_SHARES = (0.6, 0.3, 0.15)
 """Shares of a store's utilisation to which other hardware lowers it, in turn, for the sake of a latency."""
 
@@ -261,6 +264,32 @@ class SystemModel(MeasuredSystem):
             apply = partial(type(self)._with_partitions, name=target.subject, missed=missed)
             yield Knob(apply, [partitions + max(1, int(GROWTH_STEP_SHARE * partitions))], price=LAST_RESORT_PRICE)
 
+    def enlarged(self, missed: Check) -> Self | None:
+        """Return the model with a multiple of the nodes that a request passes, if that meets a missed latency.
+
+        Single steps can all fail: two components may be equally full, and noise can hide a small gain.
+        """
+        if missed.target.metric not in TIMES or self._too_slow_when_idle(missed):
+            return None
+        parts = [self.system.parts[name] for name in self._components_needed_by(missed.target)]
+        parts = [
+            part
+            for part in parts
+            if part.rules is None or self._use_of_nodes(part.name, missed) >= MIN_UTILISATION_TO_GROW
+            if not _grows_by_standbys(part) and (self.only_sizes or not self._lacks_pool(part.name, missed))
+        ]
+
+        def multiplied(factor: int) -> Self:
+            sizes = {part.name: part.grown(factor * part.nodes) for part in parts}
+            sizes = {part.name: sizes[part.name] for part in parts if sizes[part.name] <= _max_nodes(part)}
+            return self.having(with_sizes(self.system, sizes))
+
+        models = map(multiplied, NODE_FACTORS)
+        return next((model for model in models if not Check(model, missed.target, missed.situation).missed), None)
+
+    def _lacks_pool(self, name: str, missed: Check) -> bool:
+        return (self.state_of(name, missed.situation).pool(name) or 0.0) >= MIN_POOL_SHARE_WITH_WAITS
+
     def _use_of_nodes(self, name: str, missed: Check) -> float:
         """Return the utilisation that more nodes are to lower. For a pool, the remedy is a larger pool."""
         state = self.state_of(name, missed.situation)
@@ -312,7 +341,7 @@ class SystemModel(MeasuredSystem):
         return Knob(apply, sizes, own_targets, guess, is_misfit=_misfit_rule(part))
 
     def _partitions_knob(self, missed: Check) -> Knob[Self] | None:
-        """Return the partitions of a consumer's queue, if its threads are too busy even with a worker for each."""
+        """Return the partitions of a consumer's queue, if its threads are too busy even with a thread for each."""
         if missed.measured is None or missed.measured.resource != "threads":
             return None
         for queue, call in self.system._callers[missed.target.subject]:
@@ -325,17 +354,18 @@ class SystemModel(MeasuredSystem):
         return None
 
     def _with_partitions(self, partitions: int, name: str, missed: Check) -> Self:
-        """Return the model with more partitions of a queue, and as many workers to read them."""
+        """Return the model with more partitions of a queue, and as many readers."""
         queue = self.system.parts[name]
         assert queue.consumer is not None
         consumer = self.system.parts[queue.consumer.to]
         nodes = consumer.nodes
+        readers = consumer.threads or consumer.workers
         if consumer.scale is not None and missed.target.metric not in LAGS:
-            max_nodes = max(consumer.scale.max_replicas, math.ceil(partitions / consumer.workers))
+            max_nodes = max(consumer.scale.max_replicas, math.ceil(partitions / min(readers, consumer.workers)))
             sizes = {partitions_of(queue): partitions, f"{consumer.name}.{MAX_REPLICAS_KEY}": max_nodes}
             return self.having(with_sizes(self.system, sizes))
         for lost in {missed.situation.lost, self.system.tolerate}:
-            while 0 < nodes_left(consumer.with_nodes(nodes), lost) * consumer.workers < partitions:
+            while 0 < nodes_left(consumer.with_nodes(nodes), lost) * readers < partitions:
                 nodes += 1
         return self.having(with_sizes(self.system, {partitions_of(queue): partitions, consumer.name: nodes}))
 

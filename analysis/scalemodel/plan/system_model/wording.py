@@ -249,12 +249,14 @@ class SystemWording:
         for queue in self.model.system.parts.values():
             if queue.consumer is None or not queue.partitions or partitions_of(queue) not in new_sizes:
                 continue
+            consumer = self.model.system.parts[queue.consumer.to]
+            reader = "thread" if consumer.threads and not consumer._has_default_threads else "worker"
             if queue.counted != "shards":
                 count = roomy_partition_count(fixed, fixed.system.parts[queue.name])
                 margin = f"This is the minimum: {count:,} leave a margin, and divide evenly." if count else ""
-                return joined(f"Each partition is read by only one worker of {queue.consumer.to}.", margin)
+                return joined(f"Each partition is read by only one {reader} of {queue.consumer.to}.", margin)
             if any(check.target.subject == queue.consumer.to for check in missed_checks(self.model)):
-                return f"Each shard is read by only one worker of {queue.consumer.to}."
+                return f"Each shard is read by only one {reader} of {queue.consumer.to}."
         return ""
 
     @property

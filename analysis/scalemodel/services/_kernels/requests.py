@@ -32,19 +32,24 @@ ASK = 2**41
 ARRIVE = 2**42
 """The event ``ARRIVE + job`` ends the round trip of a call to another region."""
 
-PART = _record("timeout stall resume worked held", "workers threads attempts jobs first_due last_due expected")
+PART = _record(
+    "timeout stall resume worked held since",
+    "workers threads attempts jobs accepted holding retried given_up first_due last_due expected",
+)
 """A component.
 
 - timeout, attempts: of its callers.
 - stall, resume: start and end of an outage.
 - workers, threads: per node; 0 threads means no limit.
 - jobs, worked, held: counters of jobs, worker seconds and thread seconds.
+- accepted, retried, given_up: counters of the jobs that got a thread, of retries, and of calls that finally failed.
+- holding, since: the jobs that hold a thread now, and the sum of the times at which they got it.
 - first_due, last_due: the ends of the list of jobs that may time out.
 - expected: whether a timeout event is scheduled."""
 
 OPERATION = _record(
     "hits handed passed_on hot occupied trip included_wait",
-    "part work time_map think first_call end_call message fill first_node nodes partitions first_pooled in_turn",
+    "part work time_map think first_call end_call message fill first_node nodes partitions first_pooled in_turn tied",
 )
 """An operation of a component. The first operations are those that clients and queues start.
 
@@ -63,7 +68,8 @@ OPERATION = _record(
 - partitions: the number of partitions over these nodes; 0 routes to the node with the fewest open jobs.
   A negative number is for connection pools: each node of the caller has that many of these nodes to itself.
 - hot: the share of jobs that go to the first node for its hot keys. The other jobs pick any node.
-- in_turn: whether the nodes receive the jobs in turn."""
+- in_turn: whether the nodes receive the jobs in turn.
+- tied: whether the nodes of the caller, which are connection pools or readers, are dealt to these nodes in turn."""
 
 CALL = _record("share", "operation times last")
 """A call: the share of jobs that make it (-1: the same jobs as the previous call), its operation, the number of
@@ -86,8 +92,8 @@ JOB = _record("came due accepted", "operation node caller root attempt call miss
 CLOCK = np.dtype([("random", "u8"), ("events", "i8"), ("unused", "i8"), ("room", "i8"), ("ended", "i8")])
 """The random counter, the number of pending events, the head and length of the free list, and finished requests."""
 
-ENDED = _record("came answered", "root")
-"""A finished request; `answered` is infinite if it failed."""
+ENDED = _record("came answered ended", "root")
+"""A finished request; `answered` is infinite if it failed, and otherwise equals `ended`."""
 
 
 class System(NamedTuple):
@@ -252,12 +258,16 @@ def accept(system, now, one):
     jobs = system[0].jobs
     job = jobs[one]
     node = system[0].nodes[job.node]
+    part = system[0].parts[system[0].operations[job.operation].part]
     job.accepted = now
     node.held += 1
+    part.accepted += 1
+    part.holding += 1
+    part.since += now
     if system[0].operations[job.operation].time_map >= 0:
         book(system, now, one)
         return
-    if node.busy < system[0].parts[system[0].operations[job.operation].part].workers:
+    if node.busy < part.workers:
         node.busy += 1
         work(system, now, one)
         return
@@ -308,9 +318,10 @@ def arrive(system, now, one):
         job.failed = operation.work >= 0
         happens(system, now, one)
         return
-    if operation.partitions < 0:
+    if operation.partitions < 0 or operation.tied:
         owner = jobs[job.caller].node - system[0].operations[jobs[job.caller].operation].first_pooled
-        job.node = operation.first_node + np.int64((owner + share(clock)) * -operation.partitions)
+        offset = owner % operation.nodes if operation.tied else np.int64((owner + share(clock)) * -operation.partitions)
+        job.node = operation.first_node + offset
     else:
         job.node = choose(operation, system[0].nodes, clock)
     node = system[0].nodes[job.node]
@@ -346,13 +357,17 @@ def answer(system, now, one, failed):
     job, clock = system[0].jobs[one], system[0].clock[0]
     if job.caller == NOBODY:
         return -1
-    if failed and job.attempt < system[0].parts[system[0].operations[job.operation].part].attempts:
+    part = system[0].parts[system[0].operations[job.operation].part]
+    if failed and job.attempt < part.attempts:
+        part.retried += 1
         call(system, now, job.operation, job.caller, job.came, job.attempt + 1, job.root)
         return -1
+    part.given_up += failed
     if job.caller == CLIENT:
         request = system[0].ended[clock.ended]
         clock.ended += 1
         request.came, request.answered, request.root = job.came, np.inf if failed else now, job.root
+        request.ended = now
         pause = system[0].operations[job.root].think
         if pause >= 0:
             clock.random += STEP
@@ -375,6 +390,8 @@ def end(system, now, one):
         node.open -= 1
         node.held -= 1
         part.held += now - job.accepted
+        part.holding -= 1
+        part.since -= job.accepted
         following = node.first_out
         if following >= 0:
             node.first_out, system[0].jobs[following].behind = system[0].jobs[following].behind, -1

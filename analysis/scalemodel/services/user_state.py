@@ -1,0 +1,359 @@
+"""A network with users, whose rates and response times determine each other. A simulation finds both."""
+
+import math
+from bisect import bisect_left
+from collections.abc import Collection
+from dataclasses import replace
+from functools import cached_property, partial
+
+import numpy as np
+
+from .._base.arrays import Floats
+from .availability import reached
+from .components import FULL, Request
+from .grid import CELLS
+from .network import Network
+from .network_state import NetworkState, ResponseTime
+from .traffic import FailureRates, Way
+from .user_loads import MAX_LATENCY_UTILISATION, NO_RATE, NO_RUN, UserLoads, with_rates
+from .user_runs import (
+    MAX_CALLS,
+    MIN_P99S_PER_RUN,
+    MIN_RESPONSES,
+    RUN_CALLS,
+    SHARES,
+    WARM_UP_SHARE,
+    Run,
+    RunInput,
+    Sample,
+    run_of,
+)
+from .users import has_users, users_at, users_in_region, without_waits
+
+MAX_RUNS = 6
+LATENCY_TOLERANCE = 0.04
+"""Runs are repeated until a store's latency was read at the load that the run gives, within this error of the latency."""
+
+MIN_RUN_SHARE = 0.25
+"""A run that is shorter than this share of what a request needs says nothing about that request."""
+
+NEARLY_FULL = 0.95
+"""From this utilisation on, a queue changes as slowly as its users think."""
+
+LATE_RESPONSES = MIN_RESPONSES / 100
+"""The responses that must lie beyond a percentile."""
+
+RATE_FACTORS = 1 - np.geomspace(1 - NO_RATE, 0.002, 63)
+"""The shares of the users' rates at which the model may have the latencies of a run."""
+
+
+def state_of(network: Network, load: float, cold: frozenset[str], *, after_outage: bool = False) -> NetworkState:
+    """Return the state of a network: simulated if it has users, and otherwise modelled."""
+    if not has_users(network.system):
+        return NetworkState(network, load, cold, after_outage=after_outage)
+    state = _simulated(network, load, cold)
+    return state.after_outage if after_outage else state
+
+
+def _simulated(network: Network, load: float, cold: frozenset[str]) -> UserState:
+    """Repeat a run until it is long enough, and has started from the rates that it finds (Wegstein's method)."""
+    rates = {}
+    for request in without_waits(network.system).requests:
+        if request.users:
+            start, end = request._user_range
+            rates[request.name] = request.rate / (end - start) / request.users * users_in_region(request, load)
+    guess = UserState(with_rates(network, load, rates), load, cold).capped()
+    calls = guess.calls_needed
+    weight = 0.5
+    earlier: tuple[float, float] | None = None
+    for _ in range(MAX_RUNS):
+        state = guess.after(run_of(RunInput(guess, calls)))
+        if state.calls_needed <= calls and state.has_store_loads_of(guess):
+            break
+        calls = max(calls, state.calls_needed)
+        if earlier is not None and earlier[0] != guess.call_rate:
+            slope = (state.call_rate - earlier[1]) / (guess.call_rate - earlier[0])
+            weight = 1 / (1 - min(slope, 0.0))
+        earlier = guess.call_rate, state.call_rate
+        share = 1.0 if state.has_store_loads_of(guess) else weight
+        guess = guess.at_rates(
+            {name: (1 - share) * guess.requests[name] + share * state.requests[name] for name in rates}
+        )
+    return state
+
+
+class UserState(UserLoads):
+    """The figures of a run. The model stands in only for requests that are too rare or too slow for any run."""
+
+    # ---- the rates
+
+    @property
+    def call_rate(self) -> float:
+        """The calls per second to all components."""
+        return math.fsum(calls.rate for calls in self.arrivals.values())
+
+    def _think_time(self, name: str) -> float:
+        return users_at(self.network.requests[name], self.load)[1]
+
+    def after(self, run: Run) -> UserState:
+        """Return the state with the rates of a run. Response times give them with far less noise than counts do."""
+
+        def rate(name: str) -> float:
+            sample = run.samples[name]
+            return self.users[name] / (self._think_time(name) + (sample.mean or self.idle.mean_seconds(name)))
+
+        state = self.at_rates({name: rate(name) for name in self.users}, run)
+        rates = {name: NO_RATE for name in self.users if state._is_stuck(name)}
+        for name in (name for name in self.users if name not in rates and state._is_too_slow(name)):
+            alone = state._rare_state if name in state._rare_requests else None
+            idle_rate = self.users[name] / (self._think_time(name) + self.idle.mean_seconds(name))
+            rates[name] = idle_rate if alone is None else alone.requests[name]
+        return (state.at_rates(rates) if rates else state).capped()
+
+    def has_store_loads_of(self, guess: UserState) -> bool:
+        """Return whether the stores with their own rules have about the latencies that a run has assumed."""
+        names = [name for name, part in self.system.parts.items() if part.rules is not None]
+        found = self.at_rates({}, NO_RUN) if names and self.run.failures else self
+        return all(
+            math.isclose(
+                *(1 - min(state.utilisation(name), MAX_LATENCY_UTILISATION) for state in (found, guess)),
+                rel_tol=LATENCY_TOLERANCE,
+            )
+            for name in names
+        )
+
+    def _reach(self, name: str) -> dict[str, float]:
+        """Return the probability that a request, or a message of a queue, needs each component."""
+        if name in self.network.requests:
+            return reached(self.system, self.network.requests[name])
+        consumer = self.system.parts[name].consumer
+        assert consumer is not None
+        return {name: 1.0} | reached(self.system, Request(name, 0.0, consumer.to))
+
+    def _rate(self, name: str) -> float:
+        if name in self.network.requests:
+            return self.requests[name]
+        consumer = self.system.parts[name].consumer
+        return self.message_rate(name) * (consumer.share if consumer else 0.0)
+
+    @cached_property
+    def _backlogs(self) -> list[tuple[str, str]]:
+        """The owners and callees of the resources whose calls never end. Those without nodes or a queue fail instead."""
+        return [
+            (resource.owner, resource.callee)
+            for resource in self.resources
+            if self.is_overloaded(resource)
+            and (self.network.nodes[resource.owner] or self.system.parts[resource.owner].rules)
+            if math.isinf(resource.share)
+            or not self._rejects_calls(resource)
+            or self._open_share_of(resource) * resource.share >= FULL
+        ]
+
+    def _is_stuck(self, name: str) -> bool:
+        """Return whether the users of a request type sooner or later wait forever."""
+        if name not in self.users or not self._backlogs:
+            return False
+        with_timeout = [name for name, part in self.system.parts.items() if math.isfinite(part.timeout)]
+        awaited = self.awaited(self.network.requests[name], with_timeout)
+        return any(awaited.issuperset(backlog) for backlog in self._backlogs)
+
+    def _unserved_share(self, name: str) -> float:
+        """Return the share of the requests or messages that meet an overload."""
+        reach = self._reach(name)
+        is_lag = name not in self.network.requests
+        if self._is_stuck(name) or (is_lag and any(map(self.has_full_partition, reach))):
+            return 1.0
+        return max((min(reach.get(part, 0.0) for part in backlog) for backlog in self._backlogs), default=0.0)
+
+    # ---- the length of a run
+
+    def _seconds_needed(self, name: str) -> float:
+        """Return how long a run must be for the queues of a request or a message to fill, and for its users' rate."""
+        sample = self.run.samples.get(name, Sample())
+        reach = self._reach(name)
+        seconds = max(float(np.interp(0.99, SHARES, sample.times)), sample.mean)
+        seconds += sum(wait * reach.get(part, 0.0) for part, wait in self.missed_waits.items())
+        if name not in self.users:
+            return MIN_P99S_PER_RUN * max(
+                seconds, *(self.system.parts[part].latency.mean() * p for part, p in reach.items())
+            )
+        cycle = self.users[name] / self.requests[name]
+        response = max(cycle - self._think_time(name), 0.0)
+        return max(
+            MIN_P99S_PER_RUN * max(seconds, response), MIN_RESPONSES * (response / cycle) ** 2 / self.requests[name]
+        )
+
+    def _is_too_slow(self, name: str) -> bool:
+        return MIN_RUN_SHARE * self._seconds_needed(name) > self.run.seconds / (1 - WARM_UP_SHARE)
+
+    @cached_property
+    def calls_needed(self) -> float:
+        """The length of the run that gives the rates. What even the longest run would miss does not count."""
+        names = [*self.network.requests, *(name for name, part in self.system.parts.items() if part.consumer)]
+        names = [name for name in names if self._rate(name) > 2 * NO_RATE and not self._unserved_share(name)]
+        seconds = [self._seconds_needed(name) for name in names]
+        full = {resource.callee for resource in self.resources if resource.share > NEARLY_FULL}
+        seconds += [
+            MIN_P99S_PER_RUN * self._think_time(name)
+            for name in names
+            if name in self.users and full & {*self._reach(name)}
+        ]
+        calls = max((own for time in seconds if MIN_RUN_SHARE * (own := time * self.call_rate) <= MAX_CALLS), default=0)
+        return next((length for length in RUN_CALLS if length >= calls), MAX_CALLS)
+
+    def _run_length(self, name: str, responses: float) -> float | None:
+        """Return the calls of the shortest run that has some responses; None if no run has."""
+        if self._is_too_slow(name):
+            return None
+        responses_per_call = (1 - WARM_UP_SHARE) * self._rate(name) / self.call_rate
+        lengths = (
+            length for length in RUN_CALLS if length > self.run.calls and length * responses_per_call >= responses
+        )
+        return self.run.calls if self.run.samples[name].size >= responses else next(lengths, None)
+
+    def _sample(self, name: str, responses: float) -> Sample | None:
+        if (calls := self._run_length(name, responses)) is None:
+            return None
+        run = self.run if calls == self.run.calls else run_of(RunInput(self, calls))
+        return run.samples[name] if run.samples[name].size else None
+
+    # ---- the times
+
+    def response(self, request: str) -> ResponseTime:
+        """Return the end-to-end response time of a request type, or the lag of a queue."""
+        unserved = self._unserved_share(request)
+        if unserved > FULL:
+            return ResponseTime(1.0, np.zeros(CELLS), 0.0)
+        sample = self._sample(request, MIN_RESPONSES) or self._estimate(request)
+        times = self._with_missed_waits(request, sample)
+        step = (float(np.interp(0.9999, SHARES, times)) or 1.0) / (CELLS - 1)
+        ended = min(1 - sample.failed, 1 - unserved) * np.interp(
+            step * (np.arange(CELLS) + 0.5), times, SHARES, right=1
+        )
+        return ResponseTime(step, ended, sample.failed, _percentile=partial(self._percentile, request, sample))
+
+    def lag(self, queue: str) -> ResponseTime:
+        """Return the time from publishing a message until it has been handled."""
+        return (self.for_messages or self).response(queue)
+
+    @cached_property
+    def for_messages(self) -> NetworkState | None:
+        """The state of the network in which lags are measured, if that is another one."""
+        return None if self.network.for_messages is None else state_of(self.network.for_messages, self.load, self.cold)
+
+    def _with_missed_waits(self, name: str, sample: Sample) -> Floats:
+        reach = self._reach(name)
+        return sum(
+            (wait * (1 - reach.get(part, 0.0) <= SHARES) for part, wait in self.missed_waits.items()), sample.times
+        )
+
+    def _percentile(self, name: str, usual_sample: Sample, share: float) -> float:
+        """Return a percentile, without the digits that its 95% interval leaves open."""
+        sample = usual_sample
+        if (responses := round(LATE_RESPONSES / (1 - share))) > max(sample.size, MIN_RESPONSES) and sample.size:
+            sample = self._sample(name, responses) or self._estimate(name, sample)
+        served = min(1 - sample.failed, 1 - self._unserved_share(name))
+        if share >= served:
+            return math.inf
+        times = self._with_missed_waits(name, sample)
+        seconds, error = (float(np.interp(share / served, SHARES, values)) for values in (times, sample.errors))
+        if not seconds:
+            return 0.0
+        magnitude = math.floor(math.log10(seconds))
+        has_third_digit = 2 * error < 10.0 ** (magnitude - 1)
+        return round(seconds, 1 + has_third_digit - magnitude)
+
+    @cached_property
+    def _rare_requests(self) -> list[str]:
+        """The types of request that no run samples enough."""
+        names = (name for name, rate in self.requests.items() if rate > 2 * NO_RATE and not self._unserved_share(name))
+        return [name for name in names if self._run_length(name, MIN_RESPONSES) is None]
+
+    @cached_property
+    def _rare_state(self) -> NetworkState | None:
+        """The state without the other types, in which rare users show how long they wait for each other."""
+        requests = tuple(self.network.requests[name] for name in self._rare_requests)
+        if self.users.keys().isdisjoint(self._rare_requests) or len(requests) == len(self.requests):
+            return None
+        return state_of(replace(self.network, system=replace(self.system, requests=requests)), self.load, self.cold)
+
+    def _estimate(self, name: str, sample: Sample | None = None) -> Sample:
+        """Return the highest of three lower bounds: the model, the rare types alone, and the few responses of a run."""
+        sample = sample or self.run.samples[name]
+        is_request = name in self.network.requests
+        states = [self._model]
+        if self._rare_state is not None and (name in self._rare_requests or not is_request):
+            states.append(self._rare_state)
+        supported = np.minimum(SHARES, max(1 - LATE_RESPONSES / max(sample.size, 1), 0.5))
+        times = np.interp(supported, SHARES, sample.times)
+        failed = 0.0
+        for response in (state.response(name) if is_request else state.lag(name) for state in states):
+            ended = np.maximum.accumulate(response.ended)
+            times = np.maximum(
+                times, np.interp(SHARES * response.served, ended, response.step * (np.arange(CELLS) + 0.5))
+            )
+            failed = max(failed, 1 - response.served)
+        return Sample(failed=failed, times=times)
+
+    @cached_property
+    def _model(self) -> NetworkState:
+        """The model among the frequent users."""
+        frequent = [name for name in self.users if name not in self._rare_requests]
+        return self._matching(frequent, frequent)
+
+    def _matching(self, users: Collection[str], subjects: Collection[str]) -> NetworkState:
+        """Return the model in which some users arrive at random, but no faster than gives some types their p99."""
+
+        def model_at(factor: float) -> NetworkState:
+            rates = {name: factor * self.requests[name] * (name in users) for name in self.users}
+            return NetworkState(with_rates(self.network, self.load, rates), self.load, self.cold)
+
+        def is_slower(model: NetworkState) -> bool:
+            p99s = ([state.response(name).quantile(0.99) for state in (model, self)] for name in subjects)
+            return any(modelled > (1 + LATENCY_TOLERANCE) * simulated for modelled, simulated in p99s)
+
+        if not is_slower(model := model_at(1.0)):
+            return model
+        index = bisect_left(RATE_FACTORS.tolist(), True, key=lambda factor: is_slower(model_at(factor)))
+        return model_at(float(RATE_FACTORS[max(index - 1, 0)]))
+
+    def time_spent(self, request: str, share: float = 0.99) -> dict[str, float]:
+        """Return the share by which a percentile would shrink if each component took no time."""
+        return self._model_of(request).time_spent(request, share)
+
+    def time_at_once(self, request: str, share: float = 0.99) -> dict[tuple[str, ...], float]:
+        """Return the share by which a percentile would shrink without each step of parallel calls, by its callees."""
+        return self._model_of(request).time_at_once(request, share)
+
+    def _model_of(self, request: str) -> NetworkState:
+        if request not in self._models:
+            self._models[request] = self._matching(self.users, [request])
+        return self._models[request]
+
+    @cached_property
+    def _models(self) -> dict[str, NetworkState]:
+        return {}
+
+    # ---- failures
+
+    def served_share(self, request: str) -> float:
+        """Return the share of a request type of which no call fails. The model knows failures that a run misses."""
+        sample = self.run.samples[request]
+        if not self.run.failures or self._unserved_share(request) or sample.failed * sample.size >= LATE_RESPONSES:
+            return self.response(request).served
+        return max(self._model.served_share(request), 1 - sample.failed - LATE_RESPONSES / max(sample.size, 1))
+
+    @property
+    def failure_rates(self) -> dict[Way, FailureRates]:
+        """The failure rates of the calls that have a timeout; those of the model where the run has no failure."""
+        return {way: own if own.call else self._model.failure_rates[way] for way, own in self._solution[2].items()}
+
+    @cached_property
+    def after_outage(self) -> NetworkState:
+        """The overload that retries sustain although the users wait for all their timeouts; else this state."""
+        state = NetworkState(self.network, self.load, self.cold, after_outage=True)
+        cycles = {name: self._think_time(name) + state.mean_seconds(name) for name in self.users}
+        rates = {name: min(self.users[name] / cycle, self.requests[name]) for name, cycle in cycles.items()}
+        state = NetworkState(with_rates(self.network, self.load, rates), self.load, self.cold, after_outage=True)
+        is_failing = any(rates.attempt > FULL for rates in state.failure_rates.values())
+        return state if is_failing and max(map(state.busy, self.system.parts)) >= FULL else self
