@@ -11,6 +11,7 @@ from wording import says
 
 from scalemodel.measured import coordinated_omission, read
 from scalemodel.plan import fit_plan
+from scalemodel.plan.questions.load_tests.measured_node import BOUND_MARGIN
 
 NAMES = "timeStamp,elapsed,label,responseMessage,success,allThreads\n"
 START = 1_766_000_000_000
@@ -108,7 +109,8 @@ def test_evenly_paced_requests_give_a_capacity_above_their_rate(tmp_path):
     found = fit_plan(read(jmeter(tmp_path, rows)))
     assert found.capacity.estimate.low > 9.99
     assert "at least" in found.capacity.note
-    assert found.load.rate.value < found.planned_capacity.value < 10.5
+    # The test did not saturate, so the plan gets a lower bound: the rate that was served, with a margin.
+    assert found.planned_capacity.value == pytest.approx(BOUND_MARGIN * found.load._served_rate, rel=1e-3)
 
 
 def test_the_short_history_of_locust_has_latencies_since_the_start(tmp_path):

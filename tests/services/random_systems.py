@@ -49,14 +49,6 @@ def random_system(seed: int) -> System:
     return replace(system, parts={name: _sized(parts[name], rate, chance) for name, rate in calls_of(system).items()})
 
 
-def with_users(system: System, seed: int) -> System:
-    """Return a system whose requests are made by 3 to 1,000 users, who ask up to three times as fast as before."""
-    chance, request = streams.stream(seed + 10**6), system.requests[0]
-    users = int(10 ** chance.uniform(0.5, 3))
-    think_time = users / request.rate * chance.uniform(0.3, 1)
-    return replace(system, requests=(replace(request, rate=0.0, users=users, think_time=think_time),))
-
-
 def with_types(system: System, seed: int) -> System:
     """Return a system with one or two more types of requests, which begin anywhere and make calls of their own."""
     chance, (first,) = streams.stream(seed + 5 * 10**6), system.requests
@@ -162,14 +154,13 @@ def main() -> None:
     options.add_argument("--systems", type=int, default=100)
     options.add_argument("--calls", type=float, default=1e7, help="simulated calls of each system")
     options.add_argument("--most", type=float, default=0.0, help="the same, where fewer do not tell who is right")
-    options.add_argument("--users", action="store_true", help="let users wait for answers")
     options.add_argument("--types", action="store_true", help="two or three types of requests in each system")
     given = options.parse_args()
     errors, surely = [], []
     print("system  parts  p50 ms  error        p99 ms  error")
     for seed in range(given.first, given.first + given.systems):
         system = random_system(seed)
-        system = with_users(system, seed) if given.users else with_types(system, seed) if given.types else system
+        system = with_types(system, seed) if given.types else system
         try:
             found = compare(system, given.calls, given.most)
         except (ArithmeticError, ValueError, np.linalg.LinAlgError) as error:  # counts as a miss

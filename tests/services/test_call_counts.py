@@ -12,11 +12,10 @@ from scalemodel.latency import Constant, Erlang, Exponential
 from scalemodel.services import Call, Part, Request, System, correlated_waits, traffic
 from scalemodel.services.availability import availability
 from scalemodel.services.burstiness import Burstiness, Pool, _gamma, erlang_c
-from scalemodel.services.closed_network import _anderson_step, _fixed_point
 from scalemodel.services.pools import _open_requests
+from scalemodel.services.saturation import without_queueing_delay
 from scalemodel.services.situations import nodes_for_partitions
 from scalemodel.services.state import ResponseTime, SystemState
-from scalemodel.services.users import Callers, without_waiting_users
 
 PARTS = (
     Part("web", threads=900, workers=900, latency=Constant(0.002), hits=0.2, calls=calls(Call("cache", share=0.5))),
@@ -32,13 +31,9 @@ SHOP = System("Shop", (Request("GET", 30, "web"), Request("search", 10, "web", S
 ERLANG = Part("db", "store", latency=Erlang(2, 0.01))
 
 
-def test_calls_and_callers_of_each_request_type():
+def test_calls_of_each_request_type():
     state = SystemState(SHOP, 2.0)
-    callers = Callers(SHOP, np.array([60.0, 20.0]), np.array([5.0, 7.0]), state.nodes, frozenset())
-    assert callers.calls["db"] == pytest.approx([6, 2 + 16 * (0.9 * 6 + 1)])
-    assert list(callers.max_concurrent["db"]) == [5, 7 * 6]
-    assert callers.holding["db"] == pytest.approx({"web": 110.4})
-    assert state.rate("db") == pytest.approx(110.4)
+    assert state.rate("db") == pytest.approx(6 + 2 + 16 * (0.9 * 6 + 1))
     assert state.requests == {"GET": 60, "search": 20}
 
 
@@ -186,15 +181,6 @@ def test_consumers_take_whole_partitions():
     assert nodes_for_partitions(worker, 2.5, 4) == math.inf
 
 
-def test_users_who_never_wait_send_one_request_per_think_time():
+def test_users_who_never_wait_send_one_request_per_think_time_and_response():
     closed = System("Shop", (Request("GET", 0.0, "db", users=30, think_time=4.0),), {"db": ERLANG})
-    assert without_waiting_users(closed).requests[0].rate == pytest.approx(7.5)
-
-
-def test_the_solvers_of_a_closed_network():
-    assert _fixed_point(lambda time: 9 / time, 1.0, 2.0) == pytest.approx(3, rel=1e-4)
-    assert _fixed_point(lambda time: 30 + time / 4, 1.0, 2.0) == pytest.approx(40, rel=1e-4)
-    history = [(np.array([point]), np.array([0.4 * (3 - point)])) for point in (2.0, 2.4)]
-    assert _anderson_step(history[:1]) == pytest.approx([2.4])
-    assert _anderson_step(history) == pytest.approx([3])  # exact for a linear map
-    assert _anderson_step([*history, (np.array([9.0]), np.array([5.0]))]) == pytest.approx([2.4 + 0.24 / 2])
+    assert without_queueing_delay(closed).requests[0].rate == pytest.approx(30 / (4 + ERLANG.latency.mean()))

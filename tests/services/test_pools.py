@@ -12,9 +12,8 @@ from scalemodel.latency import Exponential
 from scalemodel.plan import Plan, SystemPlan
 from scalemodel.services import Call, Part, Request, System, simulate
 from scalemodel.services.call_mix import with_mixed_latencies
-from scalemodel.services.components import ServerConnections
+from scalemodel.services.components import FULL, ServerConnections
 from scalemodel.services.state import SystemState
-from scalemodel.services.trial import trial_of
 from scalemodel.stores.connection_limits import Pools
 
 APP = {"nodes": 5, "capacity": 100, "latency": "20 ms"}
@@ -25,6 +24,11 @@ POSTGRESQL = DB | {"system": "postgresql"}
 def plan_of(app=APP, db=POSTGRESQL, rate=200, **tables):
     request = {"rate": rate, "service": "app", "calls": ["db"], "p99": "1 s"}
     return SystemPlan.of({"requests": {"GET /": request}, "services": {"app": app}, "stores": {"db": db}} | tables)
+
+
+def stretch(utilisation):
+    """Return the latency of PostgreSQL under load, as a multiple of its idle latency."""
+    return 1 + 0.5 * utilisation / (1 - utilisation)
 
 
 def shares(answer):
@@ -63,7 +67,8 @@ def test_slow_calls_starve_the_fast_ones_in_their_pool(db):
         "query": {"rate": 400, "service": "app", "calls": ["db"]},
     }
     answer = plan_of({"nodes": 1, "capacity": 5_000, "latency": "1 ms", "pool": 20}, db, requests=requests).evaluate()
-    assert shares(answer)["app", "pool"] == pytest.approx((80 * 0.27 + 400 * 0.005) / 20)
+    delay = 0.005 * (stretch(480 / 5_000) - 1) if "system" in db else 0.0
+    assert shares(answer)["app", "pool"] == pytest.approx((80 * 0.27 + 400 * 0.005 + 480 * delay) / 20)
     assert advised_change(answer) == {"services.app.pool": 30}
     assert math.isinf(SystemState(answer.system).response("query").quantile(0.5))
     fixed = SystemState(answer._decision.fix.model.system)
@@ -79,22 +84,23 @@ def test_the_hint_for_a_latency_target_speeds_up_a_call_with_its_own_latency():
 @pytest.mark.slow
 def test_a_latency_that_a_pool_causes_gets_a_larger_pool_and_not_more_nodes():
     request = {"rate": 950, "service": "app", "calls": ["db"], "p99": "120 ms"}
+    db = POSTGRESQL | {"latency": {"read": "20 ms", "contention": 0}}
     app = {"nodes": 1, "capacity": 5_000, "latency": "5 ms", "pool": 20}
-    answer = plan_of(app, POSTGRESQL | {"latency": "20 ms"}, requests={"GET /": request}).evaluate()
+    answer = plan_of(app, db, requests={"GET /": request}).evaluate()
     assert "need 19 connections" in answer._finding
     assert advised_change(answer) == {"services.app.pool": 24}
-    changed = plan_of(app | {"pool": 24}, POSTGRESQL | {"latency": "20 ms"}, requests={"GET /": request})
+    changed = plan_of(app | {"pool": 24}, db, requests={"GET /": request})
     assert answer.recommended.headroom == pytest.approx(changed.evaluate().headroom, abs=0.01)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("rate", "pool"), [(950, 20), (3_300, 80)], ids=["slightly", "by far"])
-def test_a_pool_that_does_not_keep_up_in_a_simulation_gets_more_connections(rate, pool):
+def test_a_pool_that_is_too_small_under_load_gets_more_connections(rate, pool):
     """The pool suffices for calls of 20 ms, but not for the latency that the store has under this load."""
     app = {"nodes": 1, "capacity": 5_000, "latency": "5 ms", "pool": pool}
     plan = plan_of(app, POSTGRESQL | {"latency": "20 ms", "max_connections": 500}, rate)
     answer = plan.evaluate()
-    assert "does not keep up" in answer._finding
+    assert shares(answer)["app", "pool"] == pytest.approx(rate * 0.02 * stretch(rate / 5_000) / pool)
     assert advised_change(answer)["services.app.pool"] > pool
     assert plan.replace(**advised_change(answer)).evaluate().holds
 
@@ -123,38 +129,76 @@ def behind_a_slow_call(rate, seconds, app, **db):
 
 
 @pytest.mark.parametrize("seconds", [pytest.param(30, marks=pytest.mark.slow), 300])
-def test_a_backlog_that_stays_below_the_p99_for_long_is_a_collapse(seconds):
+def test_a_backlog_that_stays_below_the_p99_for_long_is_an_overload(seconds):
     """At 19% of its capacity, the store takes 20 ms x (1 + 0.5 x 0.19 / 0.81), so 950 calls/s need 21.2 connections."""
     answer = behind_a_slow_call({"rate": 950}, seconds, {"pool": {"db": 20}}).evaluate()
-    assert "does not keep up" in answer._finding
+    assert shares(answer)["app", "pool"] == pytest.approx(950 * 0.02 * stretch(0.19) / 20)
     assert 0.9 * 901 < 950 * (1 + answer.headroom) <= 901  # the rate that needs 20 connections
     assert advised_change(answer)["services.app.pool"] >= 22
 
 
+def overloaded_names(plan):
+    state = SystemState(plan.system)
+    return " ".join(name for name in plan.system.parts if state.use(name) >= FULL and not state.is_asked_by_users(name))
+
+
 @pytest.mark.parametrize(
-    ("rate", "app", "db", "collapsed"),
+    ("rate", "app", "db", "overloaded"),
     [
         ({"rate": 950}, {}, {"pooler": {"nodes": 1, "pool": 20}}, "db"),
         ({"rate": 950}, {"pool": {"db": 22}}, {}, ""),
         ({"rate": 880}, {"pool": {"db": 20}}, {}, ""),
         ({"rate": 199.7}, {"pool": {"db": 4}}, {"capacity": 200, "latency": {"read": "20 ms", "contention": 0}}, ""),
-        ({"users": 20_000, "think_time": "1 s"}, {"pool": {"db": 20}}, {}, ""),
+        ({"users": 2_000, "think_time": "1 s"}, {"pool": {"db": 20}}, {}, ""),
     ],
     ids=["a pooler", "enough connections", "a lower rate", "a pool that prevents the store's waits", "users wait"],
 )
-def test_a_pool_collapses_only_if_its_calls_need_more_connections(rate, app, db, collapsed):
-    [state] = SystemState(behind_a_slow_call(rate, 300, app, **db).system).placements
-    assert trial_of(state, ["GET /"]).collapsed == collapsed
+def test_a_pool_is_overloaded_only_if_its_calls_need_more_connections(rate, app, db, overloaded):
+    assert overloaded_names(behind_a_slow_call(rate, 3, app, **db)) == overloaded
 
 
-def test_users_who_fill_one_pool_do_not_collapse_another():
+def test_users_who_fill_one_pool_do_not_overload_another():
     """The 195 calls/s need 3.9 of their 4 connections, and the users wait for the other pool."""
     db = {"capacity": 200, "latency": {"read": "20 ms", "contention": 0}}
-    plan = behind_a_slow_call({"rate": 195}, 300, {"pool": 4}, **db)
+    plan = behind_a_slow_call({"rate": 195}, 3, {"pool": 4}, **db)
     users = {"users": 3_000, "think_time": "1 s", "service": "app", "calls": ["other"]}
     plan = plan.replace(**{"stores.other": POSTGRESQL | {"latency": "20 ms"}, "requests.browse": users})
-    [state] = SystemState(plan.system).placements
-    assert not trial_of(state, ["GET /"]).collapsed
+    assert not overloaded_names(plan)
+
+
+@pytest.mark.parametrize("target", [{}, {"p99": "30 s"}], ids=["no target", "a distant target"])
+@pytest.mark.parametrize(
+    ("rate", "other_rate", "pools", "workers", "served"), [(460, 440, (1, 2), 4, 430), (900, 900, (2, 3), 8, 1_080)]
+)
+def test_a_pool_is_overloaded_if_all_its_connections_serve_less_than_its_rate(
+    rate, other_rate, pools, workers, served, target
+):
+    """An independent simulation found the rates that are served."""
+
+    def plan(rate):
+        app = {"workers": 8, "latency": "1 ms"}
+        return Plan.of(
+            requests={
+                "login": {"rate": rate, "service": "auth", "calls": ["db"]} | target,
+                "feed": {"rate": other_rate, "service": "feed", "calls": ["db"]},
+            },
+            services={"auth": app | {"nodes": pools[0], "pool": pools[1]}, "feed": app | {"nodes": 2}},
+            stores={"db": {"nodes": 1, "workers": workers, "latency": "4 ms"}},
+        )
+
+    assert plan(rate).evaluate().holds == (rate < served)
+    assert (
+        SystemState(plan(0.99 * served).system).pool("auth") < 1 < SystemState(plan(1.01 * served).system).pool("auth")
+    )
+
+
+def test_pools_that_cover_the_workers_of_a_store_never_wait_for_each_other():
+    app = {"nodes": 1, "workers": 8, "latency": "1 ms", "pool": 2}
+    requests = {name: {"rate": 450, "service": name, "calls": ["db"]} for name in "ab"}
+    plan = Plan.of(
+        requests=requests, services={"a": app, "b": app}, stores={"db": DB | {"capacity": 1_000, "latency": "4 ms"}}
+    )
+    assert SystemState(plan.system).pool("a") == pytest.approx(0.9)
 
 
 @pytest.mark.parametrize("app", [APP, APP | {"pool": 4}])
@@ -183,7 +227,7 @@ def test_a_pooler_hides_the_pools_and_limits_the_busy_connections():
         APP | {"pool": 40}, POSTGRESQL | {"latency": "100 ms", "pooler": {"nodes": 2, "pool": 5}}
     ).evaluate()
     assert shares(answer)["db", "connections"] == pytest.approx(0.1)
-    assert shares(answer)["db", "pool"] == pytest.approx(2.0)
+    assert shares(answer)["db", "pool"] == pytest.approx(2.0 * stretch(0.04))
     assert advised_change(answer) == {"stores.db.pooler": {"nodes": 2, "pool": 13}}
 
 
@@ -218,7 +262,8 @@ def test_a_store_has_the_same_pool_and_connections_in_a_system_as_alone(store):
         clients={"processes": 5, "pool": 4},
     ).evaluate()
     in_system = shares(plan_of(APP | {"pool": 4}, store | keys | {"latency": "50 ms"}).evaluate())
-    assert in_system["app", "pool"] == pytest.approx(shares(alone)["cluster", "pool"], rel=0.01)
+    contention = stretch(in_system["db", "CPU"])  # a cluster counts the idle latency
+    assert in_system["app", "pool"] == pytest.approx(contention * shares(alone)["cluster", "pool"], rel=0.01)
     assert in_system["db", "connections"] == shares(alone)["cluster", "connections"]
 
 

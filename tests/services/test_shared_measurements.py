@@ -29,18 +29,17 @@ def model_of(tmp_path, think="1 s", nodes=3):
 @pytest.mark.weekly(unless=["6-1 s"])
 @pytest.mark.parametrize("think", ["5 ms", "80 ms", "1 s"])
 @pytest.mark.parametrize("nodes", [2, 3, 6])
-def test_bounds_and_shared_measurements_agree_with_the_state(tmp_path, think, nodes):
+def test_shared_measurements_agree_with_the_state(tmp_path, think, nodes):
     model = model_of(tmp_path, think, nodes)
     states = {situation: state_in(model.system, situation) for situation in model.demand.situations}
     for check in checks(model):
         state, subject = states[check.situation], check.target.subject
         value = state.use(subject) if check.target.metric == UTILISATION else state.response(subject).quantile(0.99)
         assert check.value == pytest.approx(value, rel=1e-3)
-        assert model._upper_bound(check.target, check.situation) >= value * (1 - 1e-3)
         assert check.met == (value <= check.target.limit)
 
 
-def test_a_closed_network_is_solved_once_and_only_near_its_targets(tmp_path, monkeypatch):
+def test_a_network_with_users_is_solved_once(tmp_path, monkeypatch):
     solved = []
     monkeypatch.setattr(
         "scalemodel.plan.system_model.measurements.state_in",
@@ -48,7 +47,6 @@ def test_a_closed_network_is_solved_once_and_only_near_its_targets(tmp_path, mon
     )
     assert all(check.met for check in checks(model_of(tmp_path, "3 s", 12)))
     assert solved
-    assert not any(request.users for system in solved for request in system.requests)
     solved.clear()
     assert all(check.met for check in checks(model_of(tmp_path, "3 s", 12)))
     assert solved == []

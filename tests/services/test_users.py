@@ -5,14 +5,20 @@ import math
 import numpy as np
 import pytest
 from inline_snapshot import snapshot
+from scipy import stats
 from services.systems import calls
 from verdicts import advised_change, failure, overloaded
 from wording import says
 
+from scalemodel._planner.sizing import resize
 from scalemodel.latency import Constant, Exponential
 from scalemodel.plan import Plan
 from scalemodel.services import Part, Request, System, simulate
 from scalemodel.services.state import SystemState
+from scalemodel.services.user_runs import run_of
+
+RATE_ERROR, MEAN_ERROR = 0.005, 0.015
+"""About two standard errors of a run, in the rate of users and in their mean response time."""
 
 
 def mean(read):
@@ -34,9 +40,9 @@ def test_two_users_and_one_worker_match_the_exact_solution():
     worker is busy 4/5 of the time, so there are 0.8 requests/s, and each takes 2 / 0.8 - 1 = 1.5 s.
     """
     found = SystemState(asked(users(2, 1.0), parts=[Part("web", latency=Exponential(1.0))]))
-    assert found.requests["GET"] == pytest.approx(0.8, rel=1e-3)
-    assert found.utilisation("web") == pytest.approx(0.8, rel=1e-3)
-    assert mean(found.response("GET")) == pytest.approx(1.5, rel=2e-3)
+    assert found.requests["GET"] == pytest.approx(0.8, rel=RATE_ERROR)
+    assert found.utilisation("web") == pytest.approx(0.8, rel=RATE_ERROR)
+    assert mean(found.response("GET")) == pytest.approx(1.5, rel=MEAN_ERROR)
 
 
 def machine_repair(workers, number, think_time, work):
@@ -59,12 +65,12 @@ def machine_repair(workers, number, think_time, work):
         (1, 21, 2.0, 0.1),
     ],
 )
-def test_one_component_is_exact_also_when_it_is_full(workers, number, think_time, work):
+def test_one_component_has_its_closed_form_also_when_it_is_full(workers, number, think_time, work):
     rate, seconds = machine_repair(workers, number, think_time, work)
     part = Part("web", "store", workers=workers, latency=Exponential(work))
     found = SystemState(asked(users(number, think_time), parts=[part]))
-    assert found.requests["GET"] == pytest.approx(rate, rel=1e-3)
-    assert mean(found.response("GET")) == pytest.approx(seconds, rel=2e-3)
+    assert found.requests["GET"] == pytest.approx(rate, rel=RATE_ERROR)
+    assert mean(found.response("GET")) == pytest.approx(seconds, rel=MEAN_ERROR)
 
 
 @pytest.mark.parametrize("limit", [{"threads": 3}, {"pools": {"db": 3}}], ids=str)
@@ -72,7 +78,7 @@ def test_threads_or_connections_before_an_idle_store_act_as_its_workers(limit):
     parts = [Part("web", calls=calls("db"), **limit), Part("db", "store", workers=5000, latency=Exponential(0.1))]
     state = SystemState(asked(users(20, 0.6), parts=parts))
     assert (state.requests["GET"], mean(state.response("GET"))) == pytest.approx(
-        machine_repair(3, 20, 0.6, 0.1), rel=0.005
+        machine_repair(3, 20, 0.6, 0.1), rel=MEAN_ERROR
     )
 
 
@@ -81,7 +87,7 @@ def test_two_types_of_equal_users_are_one_group():
     state = SystemState(asked(users(4, 0.6), users(10, 0.6, name="POST"), parts=parts))
     rate, seconds = machine_repair(2, 14, 0.6, 0.1)
     assert state.requests == pytest.approx({"GET": rate * 4 / 14, "POST": rate * 10 / 14}, rel=0.005)
-    assert mean(state.response("GET")) == pytest.approx(seconds, rel=0.005)
+    assert mean(state.response("GET")) == pytest.approx(seconds, rel=MEAN_ERROR)
 
 
 def test_users_of_an_overloaded_store_do_not_affect_other_requests():
@@ -94,8 +100,8 @@ def test_users_of_an_overloaded_store_do_not_affect_other_requests():
     rate, seconds = machine_repair(1, 20, 1.0, 0.01)
     assert found.requests["stuck"] == pytest.approx(0.0, abs=1e-6)
     assert found.response("stuck").quantile(0.5) == math.inf
-    assert found.requests["fine"] == pytest.approx(rate, rel=1e-3)
-    assert mean(found.response("fine")) == pytest.approx(seconds, rel=2e-3)
+    assert found.requests["fine"] == pytest.approx(rate, rel=RATE_ERROR)
+    assert mean(found.response("fine")) == pytest.approx(seconds, rel=MEAN_ERROR)
 
 
 def mean_value_analysis(number, think_time, works):
@@ -133,8 +139,8 @@ DB = Part("db", "store", nodes=3, latency=Exponential(0.02))
 @pytest.mark.parametrize(
     ("system", "within"),
     [
-        (asked(users(60, 0.5), parts=[WEB, DB]), 0.03),
-        (asked(users(60, 0.5), Request("POST", 30, "web"), parts=[WEB, DB]), 0.03),
+        (asked(users(60, 0.5), parts=[WEB, DB]), 0.05),
+        (asked(users(60, 0.5), Request("POST", 30, "web"), parts=[WEB, DB]), 0.05),
         (asked(users(40, 0.5), users(20, 0.3, name="POST"), parts=[WEB, DB]), 0.05),
         (
             asked(
@@ -170,6 +176,114 @@ def test_users_who_get_no_response_send_no_more_requests():
     found = SystemState(asked(users(5, 1.0), Request("POST", 20, "web"), parts=[web]))
     assert found.requests == {"GET": 0.0, "POST": 20}
     assert math.isinf(found.response("GET").quantile(0.5))
+
+
+@pytest.mark.parametrize(("number", "p99"), [(1, math.log(100) / 100), (40, stats.gamma.ppf(0.99, 40, scale=0.01))])
+def test_users_without_a_pause_wait_for_all_the_others(number, p99):
+    state = SystemState(asked(users(number, 0.0), parts=[Part("web", latency=Exponential(0.01))]))
+    assert state.response("GET").quantile(0.99) == pytest.approx(p99, rel=0.02)
+
+
+def test_many_users_arrive_at_random_although_the_run_is_shorter_than_their_pause():
+    """240,000 users send 800 requests/s, so the worker is an M/M/1 queue at 80%."""
+    state = SystemState(asked(users(240_000, 300.0), parts=[Part("web", latency=Exponential(0.001))]))
+    assert state.requests["GET"] == pytest.approx(800, rel=1e-3)
+    assert state.response("GET").quantile(0.99) == pytest.approx(math.log(100) / 200, rel=0.1)
+
+
+@pytest.mark.parametrize("limit", [{"workers": 10}, {"workers": 500, "threads": 10}], ids=["workers", "threads"])
+def test_a_backlog_that_is_longer_than_any_run_follows_littles_law(limit):
+    web = Part("web", latency=Exponential(0.01), **limit)
+    state = SystemState(asked(users(1_000_000, 60.0), parts=[web]))
+    assert state.requests["GET"] == pytest.approx(1_000, rel=RATE_ERROR)
+    assert state.response("GET").quantile(0.5) == pytest.approx(1_000 - 60, rel=MEAN_ERROR)
+
+
+def test_jobs_of_two_minutes_beside_fast_users_keep_their_closed_form():
+    parts = [
+        Part("web", workers=40, latency=Exponential(0.001)),
+        Part("batch", workers=2, latency=Exponential(120.0), calls=calls("web")),
+    ]
+    state = SystemState(asked(users(200, 0.01), users(5, 300.0, service="batch", name="job"), parts=parts))
+    rate, seconds = machine_repair(2, 5, 300.0, 120.0)
+    assert state.requests == pytest.approx({"GET": 200 / 0.011, "job": rate}, rel=RATE_ERROR)
+    assert mean(state.response("job")) == pytest.approx(seconds, rel=MEAN_ERROR)
+
+
+def test_a_request_that_is_too_rare_for_a_run_waits_behind_the_users():
+    """It finds all 40 users at the worker. Random arrivals at their rate would overload it."""
+    state = SystemState(
+        asked(users(40, 0.0), Request("rare", 1e-6, "web"), parts=[Part("web", latency=Exponential(0.01))])
+    )
+    assert state.response("rare").quantile(0.99) == pytest.approx(stats.gamma.ppf(0.99, 41, scale=0.01), rel=0.1)
+
+
+def test_few_users_of_a_store_with_contention_get_the_latency_at_their_own_rate():
+    """With 20 users and 40 workers, u = 0.5 / (1 + 0.5 u / (1 - u)), which is u² - 3u + 1 = 0."""
+    request = {"users": 20, "service": "db"}
+    db = {"system": "postgresql", "nodes": 1, "capacity": 4_000, "latency": {"read": "10 ms", "contention": 0.5}}
+    state = SystemState(Plan.of(requests={"page": request}, stores={"db": db}).system)
+    assert state.utilisation("db") == pytest.approx((3 - math.sqrt(5)) / 2, rel=0.02)
+
+
+def test_a_percentile_has_the_digits_of_its_run_and_is_the_same_in_every_run():
+    system = asked(users(2_000, 22.0), parts=[Part("web", latency=Exponential(0.01))])
+    p99 = SystemState(system).response("GET").quantile(0.99)
+    assert p99 == float(f"{p99:.2g}")
+    run_of.cache_clear()
+    assert SystemState(system).response("GET").quantile(0.99) == p99
+
+
+def test_batches_of_users_starve_the_threads_of_an_open_rate():
+    """An independent simulation serves 263 of the 500 requests/s."""
+    batches = {"users": 16, "think_time": "500 ms", "service": "etl", "calls": [{"to": "db", "times": 60}]}
+    answer = Plan.of(
+        requests={"shop": {"rate": 500, "service": "web", "calls": ["db"]}, "export": batches},
+        services={
+            "web": {"nodes": 4, "workers": 4, "threads": 10, "latency": "7 ms"},
+            "etl": {"nodes": 1, "workers": 4, "latency": "20 ms"},
+        },
+        stores={"db": {"nodes": 1, "workers": 8, "latency": "5 ms"}},
+    ).evaluate()
+    state = SystemState(answer.system)
+    assert not answer.holds
+    assert (state.busiest, state.response("shop").quantile(0.5)) == ("web", math.inf)
+    assert 500 / state.threads("web") == pytest.approx(263, rel=0.02)
+
+
+def test_threads_that_are_nearly_full_do_not_collapse():
+    """The figures are those of an independent simulation."""
+    state = SystemState(
+        Plan.of(
+            requests={"page": {"users": 252, "think_time": "180 ms", "service": "web", "calls": ["db"] * 3}},
+            services={"web": {"nodes": 3, "workers": 3, "threads": 20, "latency": "3 ms", "routing": "least"}},
+            stores={"db": {"nodes": 5, "workers": 8, "latency": "8.5 ms"}},
+        ).system
+    )
+    assert (state.response("page").quantile(0.99), state.use("db")) == pytest.approx((0.082, 0.76), rel=0.03)
+
+
+@pytest.mark.slow
+def test_the_advice_is_judged_like_the_plan():
+    """An independent simulation has a p99 of 1.5 s, and passes with 10 nodes."""
+    crm = Plan.of(
+        requests={"agent": {"users": 230, "think_time": "4 s", "service": "crm", "p99": "1 s"}},
+        services={"crm": {"nodes": 8, "workers": 1, "threads": 4, "latency": "120 ms"}},
+    )
+    answer = crm.evaluate()
+    assert answer.requests["p99"][0] == pytest.approx(1.5, rel=0.05)
+    assert advised_change(answer) == {"services.crm.nodes": 10}
+    assert crm.replace(**advised_change(answer)).evaluate().headroom == pytest.approx(answer.recommended.headroom)
+
+
+def test_nodes_help_a_batch_although_its_store_is_almost_idle():
+    """One worker needs 500 ms for the 50 calls."""
+    request = {"rate": 0.01, "service": "web", "calls": [{"to": "db", "times": 50}], "p99": "300 ms"}
+    part = {"nodes": 1, "workers": 1, "latency": "10 ms"}
+    model = Plan.of(requests={"page": request}, services={"web": part}, stores={"db": part})._model
+    sizing = resize(model)
+    assert not sizing.blocked
+    assert sizing.model.system.parts["db"].nodes > 2
 
 
 def plan(**keys):

@@ -7,8 +7,8 @@ import pytest
 from scalemodel.latency import Exponential
 from scalemodel.plan import Plan
 from scalemodel.services import Part, Request, System, simulate
-from scalemodel.services.closed_network import ClosedNetwork
 from scalemodel.services.key_skew import KeySkew
+from scalemodel.services.situations import scaled
 from scalemodel.services.state import SystemState
 
 WEB = {"nodes": 9, "capacity": 100_000, "latency": "0.01 ms"}
@@ -43,7 +43,8 @@ def test_rare_direct_calls_do_not_change_the_wait_in_a_partition(worker, partiti
     """Each partition is an M/M/1 queue with 25 of 50 messages/s."""
     plan = plan_of({"page": PUBLISH | {"rate": 25 * partitions}, "call": calls}, kafka(partitions), worker, **tables)
     state = SystemState(plan.system)
-    assert state.lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 25, rel=0.03)
+    error = 0.09 if "users" in calls else 0.03  # two standard errors of the slowest of three simulated regions
+    assert state.lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 25, rel=error)
     assert state.utilisation("worker") == pytest.approx(0.5, rel=0.01)
 
 
@@ -87,6 +88,24 @@ def test_users_get_what_the_messages_leave_of_a_consumer_with_threads():
     assert state.requests["call"] == pytest.approx(600 - 120, rel=0.05)
 
 
+@pytest.mark.parametrize("direct", [{}, {"call": {"rate": 0.01, "service": "worker"}}], ids=["alone", "direct calls"])
+@pytest.mark.parametrize(("rate", "partitions", "threads", "own"), [(350, 24, 6, 2), (180, 6, 10, 1)])
+def test_a_thread_reads_whole_partitions(rate, partitions, threads, own, direct):
+    """A message takes 40 ms, and the busiest thread has one or two partitions."""
+    worker = {"nodes": 3, "workers": 2, "threads": threads, "latency": "4 ms", "calls": ["api"]}
+    api = {"api": {"nodes": 1, "workers": 100, "latency": "36 ms"}}
+    plan = plan_of({"page": PUBLISH | {"rate": rate}} | direct, kafka(partitions), worker, api)
+    assert SystemState(plan.system).threads("worker") == pytest.approx(rate * own / partitions * 0.04, rel=0.01)
+    assert not plan.evaluate().holds
+
+
+def test_an_autoscaler_adds_nodes_until_each_thread_keeps_up_with_its_partitions():
+    """A partition needs 50% of a thread, so each of the 24 needs its own."""
+    worker = {"nodes": 1, "workers": 2, "threads": 6, "latency": "1 ms", "calls": ["api"], "scale": {"max_replicas": 9}}
+    system = plan_of({"page": PUBLISH | {"rate": 120}}, kafka(24), worker, API).system
+    assert scaled(system, 1.0).parts["worker"].nodes == 4
+
+
 USERS_PUBLISH = {"page": PUBLISH | {"users": 400, "think_time": "1 s"}}
 BESIDE_USERS = {"page": PUBLISH | {"rate": 400}, "call": RARE_USERS}
 WAITS_FOR_API = {"workers": 4, "threads": 4, "calls": ["api"]}
@@ -111,10 +130,14 @@ def test_messages_overload_their_consumer_although_the_plan_has_users(requests, 
     assert not plan.evaluate().holds
 
 
-def test_users_without_any_requests_have_no_response_time(monkeypatch):
-    monkeypatch.setattr(ClosedNetwork, "is_stuck", lambda *_: True)
-    state = SystemState(plan_of(USERS_PUBLISH, RABBITMQ, {"workers": 4}).system)
-    assert state.response("page").quantile(0.99) == math.inf
+def test_users_behind_a_growing_backlog_of_messages_send_no_requests():
+    """The 1,500 messages/s need 30 of the 24 workers, so a user's call is never answered."""
+    state = SystemState(
+        plan_of({"page": PUBLISH | {"rate": 1_500}, "call": RARE_USERS}, RABBITMQ, {"workers": 4}).system
+    )
+    assert state.requests == {"page": 1_500, "call": 0}
+    assert state.response("call").quantile(0.5) == math.inf
+    assert state.response("page").quantile(0.99) < 1
 
 
 @pytest.mark.parametrize("users", [100, 180])
@@ -156,7 +179,7 @@ def test_simulated_readers_share_the_workers_that_their_node_has():
 def test_a_consumer_with_direct_calls_has_no_more_readers_than_threads():
     """Six threads read the 24 partitions, so each is an M/M/1 queue with 25 of 50 messages/s."""
     plan = plan_of({"page": PUBLISH | {"rate": 150}, "call": RARE_USERS}, kafka(24), {"workers": 4, "threads": 1})
-    assert SystemState(plan.system).lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 25, rel=0.03)
+    assert SystemState(plan.system).lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / 25, rel=0.05)
 
 
 def test_a_message_beside_direct_calls_is_retried_after_a_timeout_in_its_partition():

@@ -12,7 +12,6 @@ from scalemodel.latency import Constant, Exponential, Uniform
 from scalemodel.plan import Plan
 from scalemodel.services import Part, Request, System, fork_join, simulate
 from scalemodel.services.correlated_waits import _arrivals_during_service, over_random_nodes, total_waits
-from scalemodel.services.finite_source import finite_source_queue, thread_queue
 from scalemodel.services.grid import CELLS, discretize, from_masses, masses, sums
 from scalemodel.services.key_skew import KeySkew
 from scalemodel.services.outcomes import Outcome, all_of, all_of_identical
@@ -25,7 +24,6 @@ from scalemodel.services.queueing import (
     open_requests,
 )
 from scalemodel.services.state import SystemState
-from scalemodel.services.users import ArrivalSource
 
 STEP = 0.025
 WIDTH = CELLS * STEP
@@ -143,48 +141,6 @@ def test_batches_behind_a_balancer():
     first, later = (open_requests(2, 3, 1.8, 0.0, BATCHES, within_batch=flag).total for flag in (False, True))
     assert first[:50] == pytest.approx(chain[:50], rel=1e-6)
     assert later[:50] == pytest.approx(np.convolve(chain, [0.4, 0.3, 0.3])[:50], rel=1e-6)
-
-
-SEVEN_USERS = ArrivalSource(np.array([7 / 5]), np.array([1 / 5]), 7)
-OTHER_USERS = np.arange(6, 0, -1) / 5
-"""Users think for 5 s. By the arrival theorem, one of seven sees the queue of six."""
-
-
-def test_users_at_two_workers():
-    chain = stationary(OTHER_USERS, busy_workers(2, 7) / 2)
-    queue = finite_source_queue(isolated_queue(2, 1.3, SINGLE), SEVEN_USERS, None, 2.0, 1.3, 1, 1.0)
-    departures_needed = chain[2:] @ np.arange(1, 6)
-    assert queue.occupancy == pytest.approx(chain[:2])
-    assert queue.wait_probability / (1 - queue.ratio) == pytest.approx(departures_needed)
-    assert queue.mean_wait(2.0, 1.0) == pytest.approx(departures_needed)
-    assert mean(queue.wait(EXPONENTIAL)) == pytest.approx(departures_needed, rel=1e-3)
-
-
-@pytest.mark.parametrize("groups", [1, 3])
-def test_users_who_never_slow_down_see_the_open_queue(groups):
-    """M/D/1 at 60% waits 1.5 s. A fresh service adds 1 s for 30% of the 60%, and the rest of a batch adds 0.5 s."""
-    source = ArrivalSource(np.array([0.3 * groups]), np.zeros(1), 300)
-    queue = finite_source_queue(isolated_queue(1, 0.6, SINGLE), source, None, 2.0, 0.6 * groups, groups, 0.0)
-    assert queue.occupancy == pytest.approx([0.4])
-    assert queue.mean_wait(2.0, 0.0) == pytest.approx(1.5)
-    changed = replace(queue, fresh_share=0.3, batch_rest=np.array([0.75, 0.25]))
-    assert mean(changed.wait(CONSTANT)) == pytest.approx(1.5 + 0.6 * (0.3 + 0.5), rel=1e-3)
-
-
-def test_threads_are_released_as_fast_as_the_network_behind_them_serves():
-    """Of the 2 s of a thread, 0.5 s are served by one worker, 0.3 s wait for it, and 1.2 s pass elsewhere."""
-    throughputs = []
-    at_worker = 0
-    for threads in (1, 2, 3):  # mean value analysis
-        stay = 0.5 * (1 + at_worker)
-        throughputs.append(threads / (1.2 + stay))
-        at_worker = throughputs[-1] * stay
-    chain = stationary(OTHER_USERS, throughputs + throughputs[-1:] * 3)
-    expected = chain[3:] @ np.arange(1, 5) / throughputs[-1]
-    queue = thread_queue(3, SEVEN_USERS, None, 2.0, 0.5, 0.3, 1.0)
-    assert queue.occupancy == pytest.approx(chain[:3])
-    assert queue.mean_wait(2.0, 1.0) == pytest.approx(expected)
-    assert mean(queue.wait(EXPONENTIAL)) == pytest.approx(expected, rel=2e-4)
 
 
 @pytest.mark.parametrize("persistence", [0.3, 1.0])

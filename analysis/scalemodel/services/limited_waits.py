@@ -22,6 +22,11 @@ MAX_QUEUE_LENGTH = 1000
 """Longer queues count as geometric."""
 
 
+def open_wait(workers: int, utilisation: float) -> float:
+    """Return the wait if nothing limits the calls ahead (M/M/c)."""
+    return erlang_c(workers, utilisation) / workers / (1 - utilisation)
+
+
 @lru_cache(maxsize=1024)
 def wait_behind_pools(
     workers: int,
@@ -55,7 +60,7 @@ def wait_behind_pools(
     """
     utilisation = (load + other_load) / workers
     is_limited = connections + other_connections <= workers
-    if is_limited or utilisation >= 1 or erlang_c(workers, utilisation) < NEGLIGIBLE_WAIT:
+    if is_limited or utilisation >= 1 or open_wait(workers, utilisation) < NEGLIGIBLE_WAIT:
         return 0.0
     away = max(away, 0.0)
     connections = min(connections, math.ceil(2 * workers * (1 + away)) + MAX_QUEUE_LENGTH)
@@ -105,7 +110,7 @@ def wait_of_readers(workers: int, load: float, readers: int, away: float) -> flo
     0.5
     """
     utilisation = load / workers
-    if readers <= workers or not 0 < utilisation < 1 or erlang_c(workers, utilisation) < NEGLIGIBLE_WAIT:
+    if readers <= workers or not 0 < utilisation < 1 or open_wait(workers, utilisation) < NEGLIGIBLE_WAIT:
         return 0.0
 
     def excess(time: float) -> float:

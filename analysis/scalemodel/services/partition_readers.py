@@ -4,7 +4,6 @@ A direct call takes any free worker, so it sees an ordinary service. A message w
 which may be busy with earlier messages or with a direct call. This is a queue with non-preemptive priority.
 """
 
-import math
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import NamedTuple, Protocol

@@ -14,7 +14,7 @@ from ..stores.connection_limits import Pools
 from .burstiness import scv_of, service_scv
 from .call_mix import CallFlow, ConnectedRules, flows_to, in_flight, mixed_latency, on_busiest_node
 from .components import FULL, Level, Part, Steps, System
-from .limited_waits import wait_behind_pools
+from .limited_waits import open_wait, wait_behind_pools
 from .queueing import WorkerQueue, balanced_queue, isolated_queue
 from .regions import RegionalRules
 from .round_robin import round_robin_queue
@@ -138,16 +138,20 @@ def under_load(
         scale = own_rate / groups / load.rate  # from the pools of the busiest node to those of a group of workers
         others = [other for other in loads.values() if other.store == store.name != other.owner != load.owner]
         are_all_pooled = sum(rate for call, rate in calls.by_call.items() if call.caller) >= calls.rate * (1 - 1e-9)
+        variation = (1 + service_scv(queue)) / 2
+        workers = queue.workers * queue_nodes // groups
         wait = wait_behind_pools(
-            workers=queue.workers * queue_nodes // groups,
+            workers=workers,
             load=own_rate / groups * work,
             connections=math.ceil(scale * load.pools.total - 1e-9),
             away=load.busy / load.rate / work - 1,
             other_load=max(calls.rate - own_rate, 0.0) / groups * work,
             other_connections=scale * sum(other.pools.total for other in others) if are_all_pooled else math.inf,
-            variation=(1 + service_scv(queue)) / 2,
+            variation=variation,
         )
-        seconds = max(seconds, work * wait)  # contention includes the wait
+        if seconds:  # contention includes the wait that calls would have without pools
+            seconds -= work * variation * open_wait(workers, min(calls.rate / groups * work / workers, FULL))
+        seconds = max(seconds, 0.0) + work * wait
     return load._replace(busy=load.busy + load.rate * seconds, added_seconds=seconds)
 
 

@@ -159,9 +159,7 @@ class ResponseTimes:
             if copies_per_pool > 1 and outcome.failed is None and outcome.served.any():  # they may wait for each other
                 outcome = Outcome(last_of_group(queue, holding_time, outcome.served, NO_DELAY, copies_per_pool))
                 copies = math.ceil(copies / copies_per_pool)
-            worker_wait = self.worker_wait(part) if part.rules is None else NO_DELAY
-            seconds = load.added_seconds if part.rules is None else 0.0
-            outcome = outcome.delayed_by(self._beyond_queue(queue.wait(holding_time), seconds, worker_wait))
+            outcome = outcome.delayed_by(self._added_pool_wait(load, queue.wait(holding_time)))
         outcome = all_of_identical(outcome, copies) if copies > 1 else outcome
         if loads and outcome.failed is None and (last_copy := self._last_at_store(part, call)) is not None:
             return no_faster_than(outcome, last_copy)  # a pool spreads the copies, but the store still serves them all
@@ -561,10 +559,9 @@ class ResponseTimes:
         if self._is_blocking(part) or not self.held(part):
             return NO_DELAY
         threads, loads = self._thread_loads(part)
-        seconds = self._wait_of_readers(part)
-        work = self._lengthened(self.handling_time(part), seconds)
+        work = self._lengthened(self.handling_time(part), self._wait_of_readers(part))
         waits = (share * isolated_queue(threads, load, {1: 1.0}).wait(work) for load, share in loads)
-        return self._beyond_queue(sum(waits, np.zeros_like(NEVER)), seconds, self.wait(part))
+        return sum(waits, np.zeros_like(NEVER))
 
     def _lengthened(self, work: ServiceTime, seconds: float) -> ServiceTime:
         """Return a service time that includes a further wait with a mean of some seconds."""
@@ -572,15 +569,6 @@ class ResponseTimes:
             return work
         wait = discretize(Exponential(seconds), self.width).transform
         return from_masses(masses(work.transform * wait), self._step, work.mean + seconds)
-
-    def _beyond_queue(self, wait: Transform, seconds: float, worker_wait: Transform) -> Transform:
-        """Return what a wait for a reader or a connection, which then waits some seconds, adds to a callee's queue.
-
-        That queue has no limit, so it includes the calls that wait before it for lack of workers.
-        """
-        if not seconds or not worker_wait.any():
-            return wait
-        return wait_beyond(wait * discretize(Exponential(seconds), self.width).transform, worker_wait)
 
     def _thread_wait(self, part: Part) -> Transform:
         """Return the transform of the wait for a thread, whose service time is the whole response time.
@@ -643,6 +631,13 @@ class ResponseTimes:
             )
             for (owner, store), load in loads.items()
         }
+
+    def _added_pool_wait(self, load: PoolLoad, wait: Transform) -> Transform:
+        """Return what a wait for a connection adds to a store's queue. A single pool only holds the end of that queue."""
+        store = self.system.parts[load.store]
+        if load.pools.processes > 1 or store.rules is not None or not load.added_seconds or not self.wait(store).any():
+            return wait
+        return wait_beyond(wait * discretize(Exponential(load.added_seconds), self.width).transform, self.wait(store))
 
     def _pools_prevent_queueing(self, part: Part) -> bool:
         return bool(self.pools) and pools_prevent_queueing(part, self.arrivals[part.name], self.pools)

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
+from .. import streams
 from .._base.arrays import Floats
 from ..errors import InputError
 from ..latency import Exponential, Latency
@@ -185,20 +186,19 @@ class SimulationTables:
             return _Operation(pool, ((inner_call,),))
         nodes = self.pools[call.to].queues
         readers = f"\0{call.to}"  # no component has such a name
-        if queue and self._readers[call.to].partitions and self.pools[call.to].threads > part.workers:
+        has_partitions = call.to in self._readers and self._readers[call.to].partitions
+        if queue and has_partitions and self.pools[call.to].threads > part.workers:
             self.parts[readers] = Part(readers, routing="key")
             self.pools[readers] = _Pool(nodes * self.pools[call.to].threads, 1, 1)
             return _Operation(readers, ((inner_call,),), queue)
-        has_pool_per_node = (
-            caller == pool and part._skew is None and self._pools_per_process[caller] == nodes and part.routing == "key"
-        )
+        has_pool_per_node = self._pools_per_process.get(caller) == nodes and part._skew is None
         return _Operation(
             part=call.to,
             calls=part.calls,
             queue=queue,
             node=node,
             call=replace(inner_call, to="", write=call.write and part.rules is not None),
-            is_tied=has_pool_per_node or caller == readers,
+            is_tied=(has_pool_per_node and part.routing == "key") or caller == readers,
         )
 
     def _rows(self, call: Call, queue: str, caller: str) -> Iterator[tuple[float, int, int]]:
@@ -360,7 +360,7 @@ class SimulationTables:
                 # By Little's law, so many users think in the steady state. The others send a request at once.
                 thinking = min(round(self.load * request.rate * think_time), users)
                 event_times.append(np.zeros(users - thinking))
-                event_times.append(latencies[-1].quantile((np.arange(thinking) + 0.5) / thinking))
+                event_times.append(streams.stream(random, kind).exponential(think_time, thinking))
                 event_targets.append(np.full(users, kernels.ASK + kind))
         order = np.argsort(np.concatenate(event_times), kind="stable")
         clock["events"] = len(order)

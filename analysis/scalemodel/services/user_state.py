@@ -194,7 +194,7 @@ class UserState(UserLoads):
         seconds = [self._seconds_needed(name) for name in names]
         full = {resource.callee for resource in self.resources if resource.share > NEARLY_FULL}
         seconds += [
-            MIN_P99S_PER_RUN * self._think_time(name)
+            max(MIN_P99S_PER_RUN * self._think_time(name), self._seconds_needed(name))
             for name in names
             if name in self.users and full & {*self._reach(name)}
         ]
@@ -279,7 +279,7 @@ class UserState(UserLoads):
 
     def _estimate(self, name: str, sample: Sample | None = None) -> Sample:
         """Return the highest of three lower bounds: the model, the rare types alone, and the few responses of a run."""
-        sample = sample or self.run.samples[name]
+        sample = sample or (Sample() if self._is_too_slow(name) else self.run.samples[name])
         is_request = name in self.network.requests
         states = [self._model]
         if self._rare_state is not None and (name in self._rare_requests or not is_request):
