@@ -1,4 +1,4 @@
-"""The tables of a plan in SimPy, written from the manual: users, threads, pools and partitions. Times are exponential."""
+"""The tables of a plan in SimPy, written from the manual: users, threads, pools and partitions."""
 
 import random
 from collections import defaultdict
@@ -11,7 +11,7 @@ UNLIMITED = 10**9
 
 
 class PlainSystem:
-    """Services take their calls in turn, and stores by key. Latencies and think times are in seconds."""
+    """Services take their calls in turn, and stores by key. Times are exponential, and in seconds."""
 
     def __init__(self, tables, seconds):
         self.env = simpy.Environment()

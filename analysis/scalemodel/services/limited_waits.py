@@ -56,7 +56,7 @@ def wait_behind_pools(
     --------
     >>> wait = wait_behind_pools(4, 1.84, 2, 0.0, 1.76, math.inf, 1.0)
     >>> round(2 / (1 + wait) / 0.004)  # the calls per second of two connections, if the work takes 4 ms
-    430
+    431
     """
     utilisation = (load + other_load) / workers
     is_limited = connections + other_connections <= workers

@@ -633,7 +633,7 @@ class ResponseTimes:
         }
 
     def _added_pool_wait(self, load: PoolLoad, wait: Transform) -> Transform:
-        """Return what a wait for a connection adds to a store's queue. A single pool only holds the end of that queue."""
+        """Return what a wait for a connection adds to a store's queue. A single pool holds the end of that queue."""
         store = self.system.parts[load.store]
         if load.pools.processes > 1 or store.rules is not None or not load.added_seconds or not self.wait(store).any():
             return wait

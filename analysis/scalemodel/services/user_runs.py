@@ -49,7 +49,8 @@ _REQUESTS_PER_PAUSE = 2**12
 class Sample(NamedTuple):
     """The requests of one type, or the messages of one queue, that have ended.
 
-    `mean` includes those that failed. `times` has the others' times at the `SHARES`, and `errors` their standard errors.
+    `mean` includes those that failed. `times` has the others' times at the `SHARES`, and `errors` their standard
+    errors.
     """
 
     size: int = 0

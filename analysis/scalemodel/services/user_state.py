@@ -32,7 +32,7 @@ from .users import has_users, users_at, users_in_region, without_waits
 
 MAX_RUNS = 6
 LATENCY_TOLERANCE = 0.04
-"""Runs are repeated until a store's latency was read at the load that the run gives, within this error of the latency."""
+"""Runs are repeated until a store's latency is within this error of that at the load which they find."""
 
 MIN_RUN_SHARE = 0.25
 """A run that is shorter than this share of what a request needs says nothing about that request."""
@@ -138,7 +138,7 @@ class UserState(UserLoads):
 
     @cached_property
     def _backlogs(self) -> list[tuple[str, str]]:
-        """The owners and callees of the resources whose calls never end. Those without nodes or a queue fail instead."""
+        """The owners and callees of the resources whose calls never end. Without nodes, calls fail instead."""
         return [
             (resource.owner, resource.callee)
             for resource in self.resources

@@ -117,9 +117,11 @@ class SystemWording:
             if _is_after_return(check, state.system.parts[target.subject]):
                 cause = joined(AFTER_RETURN, cause)
             if _is_thread_limited(check) and (part := state.system.parts[target.subject])._has_default_threads:
-                unit = "partition" if part._has_thread_per_partition else "worker"
                 cause = (
-                    f"It handles one message per {unit} at a time, including its calls. If it batches messages or "
+                    "It handles one message per partition at a time, including its calls. If one call serves a batch "
+                    "of n messages, give that call a share of 1/n."
+                    if part._has_thread_per_partition
+                    else "It handles one message per worker at a time, including its calls. If it batches messages or "
                     f"does not wait, set services.{part.name}.threads to the messages in progress per node."
                 )
             return joined(f"{head}: {overuse_text(state, target.subject, target.limit or 1.0)}.", cause)
