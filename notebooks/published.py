@@ -249,7 +249,7 @@ def bookstore() -> Iterator[Figures]:
     published, source = [0.1295, 0.1739, 0.3636, 0.9372, 3.318], "LQNS, model rads-bookstore, simulated"
     why = "both are samples, and the manager's service times are rounded"
     yield Figures("systems", "10 to 100 customers, simulated", published, simulated, source, why)
-    why = "the model overestimates how many customers queue while the administrator blocks the manager"
+    why = "a verdict has a short run, in which the administrator seldom blocks the manager"
     yield Figures("systems", "10 to 100 customers, modelled", published, modelled, source, why)
 
 

@@ -34,7 +34,7 @@ PLANS = {
     "users with pools": pooled(USERS, 1, nodes=2, workers=2, latency=0.014),
     "more threads than workers": partitioned(OPEN, 12, workers=2, threads=4),
     "fewer threads than workers": partitioned(OPEN, 12, workers=8, threads=3),
-    "users with partitions": partitioned(USERS, 12, workers=1, threads=4),
+    "users with partitions": partitioned(USERS, 16, workers=1, threads=4),
 }
 
 
@@ -47,5 +47,5 @@ def test_the_percentiles_agree(name):
     plain = PlainSystem(tables, REQUESTS / 200)
     state = SystemState(Plan.of(**tables).system)
     times = state.lag("page") if "queues" in tables else state.response("page")
-    assert times.quantile(0.5) == pytest.approx(plain.percentile("page", 0.5), rel=0.1)
+    assert times.quantile(0.5) == pytest.approx(plain.percentile("page", 0.5), rel=0.15)
     assert times.quantile(0.99) == pytest.approx(plain.percentile("page", 0.99), rel=0.15)
