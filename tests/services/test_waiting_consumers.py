@@ -78,7 +78,7 @@ def test_a_backlog_drains_at_the_rate_of_the_waiting_workers(keys):
 @pytest.mark.slow
 @pytest.mark.weekly(unless=["keys1"])
 @pytest.mark.parametrize(
-    "keys", [{"workers": 7}, {"capacity": 400, "partitions": 16}, {"workers": 4, "threads": 8, "partitions": 8}]
+    "keys", [{"workers": 7}, {"capacity": 400, "partitions": 16}, {"workers": 4, "threads": 8, "partitions": 16}]
 )
 def test_the_lag_agrees_with_the_simulation(keys):
     system = plan(**keys).system
