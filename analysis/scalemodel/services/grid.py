@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 
 from .._base.array_cache import ArrayHolder, array_cache, counted_property
 from .._base.arrays import Floats
-from ..latency import Constant, Latency
+from ..latency import Constant, Exponential, Latency
 
 CELLS = 8192
 
@@ -216,6 +216,14 @@ def from_masses(mass: Floats, step: float, mean: float) -> ServiceTime:
         limited_mean=np.concatenate([[0.0], step * np.cumsum(survival)]),
         survival=np.append(survival, survival[-1]),
     )
+
+
+def lengthened(work: ServiceTime, seconds: float) -> ServiceTime:
+    """Return a service time that includes an exponential wait with a mean of some seconds."""
+    if not seconds:
+        return work
+    wait = discretize(Exponential(seconds), work.step * CELLS).transform
+    return from_masses(masses(work.transform * wait), work.step, work.mean + seconds)
 
 
 @array_cache(maxsize=MAX_CACHED_TIMES)

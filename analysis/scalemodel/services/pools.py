@@ -9,11 +9,13 @@ from collections import defaultdict
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from ..latency import Constant, Latency
+from ..latency import Constant, Exponential, Latency
 from ..stores.connection_limits import Pools
 from .burstiness import scv_of, service_scv
 from .call_mix import CallFlow, ConnectedRules, flows_to, in_flight, mixed_latency, on_busiest_node
 from .components import FULL, Level, Part, Steps, System
+from .fork_join import wait_beyond
+from .grid import Transform, discretize
 from .limited_waits import open_wait, wait_behind_pools
 from .queueing import WorkerQueue, balanced_queue, isolated_queue
 from .regions import RegionalRules
@@ -113,7 +115,18 @@ def _pool_load(
     )
 
 
-def under_load(
+def loaded_pools(
+    system: System, arrivals: Mapping[str, Arrivals], nodes: Mapping[str, int], lost: tuple[Level, ...]
+) -> dict[PoolName, PoolLoad]:
+    """Return the `pool_loads` with the latencies that the stores have under load."""
+    loads = pool_loads(system, arrivals, nodes, lost)
+    return {
+        name: _under_load(load, loads, system.parts[load.store], arrivals[load.store], nodes[load.store], lost)
+        for name, load in loads.items()
+    }
+
+
+def _under_load(
     load: PoolLoad,
     loads: Mapping[PoolName, PoolLoad],
     store: Part,
@@ -153,6 +166,13 @@ def under_load(
             seconds -= work * variation * open_wait(workers, min(calls.rate / groups * work / workers, FULL))
         seconds = max(seconds, 0.0) + work * wait
     return load._replace(busy=load.busy + load.rate * seconds, added_seconds=seconds)
+
+
+def added_wait(load: PoolLoad, wait: Transform, store_wait: Transform, width: float) -> Transform:
+    """Return what a wait for a connection adds to a store's queue. A single pool holds the end of that queue."""
+    if load.pools.processes > 1 or not load.added_seconds or not store_wait.any():
+        return wait
+    return wait_beyond(wait * discretize(Exponential(load.added_seconds), width).transform, store_wait)
 
 
 def pool_queue(system: System, arrivals: Mapping[str, Arrivals], load: PoolLoad, busy: float) -> WorkerQueue:

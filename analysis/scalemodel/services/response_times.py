@@ -7,7 +7,7 @@ from functools import cached_property, reduce
 
 import numpy as np
 
-from ..latency import Constant, Exponential, Latency
+from ..latency import Constant, Latency
 from .burstiness import service_scv
 from .components import FULL, Call, Part, Request, Steps
 from .correlated_waits import (
@@ -18,13 +18,13 @@ from .correlated_waits import (
     repeat_rates,
 )
 from .fork_join import dealt, last_of_balanced, last_of_group, likely_counts, slowest_node, split_wait, wait_beyond
-from .grid import CELLS, NEVER, NO_DELAY, ServiceTime, Transform, discretize, from_masses, masses, sums
+from .grid import CELLS, NEVER, NO_DELAY, ServiceTime, Transform, discretize, from_masses, lengthened, masses, sums
 from .limited_waits import wait_of_readers
 from .losses import busiest_share, call_copies
 from .network import Network
 from .outcomes import NO_CALL, OVERLOADED, Outcome, all_of_identical, cumulative, from_cumulative, no_faster_than
 from .partition_readers import after_partition
-from .pools import PoolLoad, PoolName, pool_loads, pool_queue, pools_prevent_queueing, under_load
+from .pools import PoolLoad, PoolName, added_wait, loaded_pools, pool_queue, pools_prevent_queueing
 from .queueing import (
     MAX_DOWNSTREAM_RATIO,
     WorkerQueue,
@@ -154,12 +154,13 @@ class ResponseTimes:
         for load in loads if part.name not in self._instant else ():
             if (queue := self._queue_of_pool(load)) is None:
                 return OVERLOADED
-            holding_time = self._lengthened(discretize(load.holding_time, self.width), load.added_seconds)
+            holding_time = lengthened(discretize(load.holding_time, self.width), load.added_seconds)
             copies_per_pool = min(load.copies(copies), copies)
             if copies_per_pool > 1 and outcome.failed is None and outcome.served.any():  # they may wait for each other
                 outcome = Outcome(last_of_group(queue, holding_time, outcome.served, NO_DELAY, copies_per_pool))
                 copies = math.ceil(copies / copies_per_pool)
-            outcome = outcome.delayed_by(self._added_pool_wait(load, queue.wait(holding_time)))
+            store_wait = self.wait(part) if part.rules is None else NEVER
+            outcome = outcome.delayed_by(added_wait(load, queue.wait(holding_time), store_wait, self.width))
         outcome = all_of_identical(outcome, copies) if copies > 1 else outcome
         if loads and outcome.failed is None and (last_copy := self._last_at_store(part, call)) is not None:
             return no_faster_than(outcome, last_copy)  # a pool spreads the copies, but the store still serves them all
@@ -559,16 +560,9 @@ class ResponseTimes:
         if self._is_blocking(part) or not self.held(part):
             return NO_DELAY
         threads, loads = self._thread_loads(part)
-        work = self._lengthened(self.handling_time(part), self._wait_of_readers(part))
+        work = lengthened(self.handling_time(part), self._wait_of_readers(part))
         waits = (share * isolated_queue(threads, load, {1: 1.0}).wait(work) for load, share in loads)
         return sum(waits, np.zeros_like(NEVER))
-
-    def _lengthened(self, work: ServiceTime, seconds: float) -> ServiceTime:
-        """Return a service time that includes a further wait with a mean of some seconds."""
-        if not seconds:
-            return work
-        wait = discretize(Exponential(seconds), self.width).transform
-        return from_masses(masses(work.transform * wait), self._step, work.mean + seconds)
 
     def _thread_wait(self, part: Part) -> Transform:
         """Return the transform of the wait for a thread, whose service time is the whole response time.
@@ -624,20 +618,7 @@ class ResponseTimes:
     @cached_property
     def pools(self) -> Mapping[PoolName, PoolLoad]:
         """The load of each pool and pooler."""
-        loads = pool_loads(self.system, self.arrivals, self.nodes, self._lost)
-        return {
-            (owner, store): under_load(
-                load, loads, self.system.parts[store], self.arrivals[store], self.nodes[store], self._lost
-            )
-            for (owner, store), load in loads.items()
-        }
-
-    def _added_pool_wait(self, load: PoolLoad, wait: Transform) -> Transform:
-        """Return what a wait for a connection adds to a store's queue. A single pool holds the end of that queue."""
-        store = self.system.parts[load.store]
-        if load.pools.processes > 1 or store.rules is not None or not load.added_seconds or not self.wait(store).any():
-            return wait
-        return wait_beyond(wait * discretize(Exponential(load.added_seconds), self.width).transform, self.wait(store))
+        return loaded_pools(self.system, self.arrivals, self.nodes, self._lost)
 
     def _pools_prevent_queueing(self, part: Part) -> bool:
         return bool(self.pools) and pools_prevent_queueing(part, self.arrivals[part.name], self.pools)

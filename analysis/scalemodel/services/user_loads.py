@@ -20,7 +20,7 @@ from .pools import PoolLoad, PoolName, pool_loads
 from .response_times import ResponseTimes, SharedResults
 from .store_calls import as_workers
 from .traffic import Arrivals, FailureRates, Way, arrivals, ways_with_timeout
-from .user_runs import MIN_P99S_PER_RUN, MIN_RESPONSES, Run
+from .user_runs import MIN_P99S_PER_RUN, MIN_RESPONSES, UserRun
 from .users import users_in_region
 
 NO_RATE = 1e-9
@@ -38,10 +38,10 @@ MIN_TIMEOUT_SHARE = 0.01
 RUN_ERROR = 0.02
 """The error of the threads or connections that a run finds held."""
 
-NO_RUN = Run()
+NO_RUN = UserRun()
 
 
-class Resource(NamedTuple):
+class HeldResource(NamedTuple):
     """The workers, threads or a pool of a component, whose calls they serve, and the share that these calls need."""
 
     owner: str
@@ -72,21 +72,21 @@ class UserLoads(NetworkState):
 
     Attributes
     ----------
-    run : Run
+    run : UserRun
     users : mapping of str to int
         By type of request. A region may have none.
     missed_waits : mapping of str to float
         By component, the seconds that its capacity makes users wait beyond what the run has seen.
     """
 
-    def __init__(self, network: Network, load: float, cold: frozenset[str], run: Run = NO_RUN) -> None:
+    def __init__(self, network: Network, load: float, cold: frozenset[str], run: UserRun = NO_RUN) -> None:
         super().__init__(network, load, cold)
         self.run = run
         counts = {request.name: users_in_region(request, load) for request in self.system.requests if request.users}
         self.users = {name: count for name, count in counts.items() if count}
         self.missed_waits: Mapping[str, float] = {}
 
-    def at_rates(self, rates: Mapping[str, float], run: Run | None = None) -> Self:
+    def at_rates(self, rates: Mapping[str, float], run: UserRun | None = None) -> Self:
         """Return the state with other rates, and optionally another run."""
         return type(self)(with_rates(self.network, self.load, rates), self.load, self.cold, run or self.run)
 
@@ -162,13 +162,16 @@ class UserLoads(NetworkState):
     # ---- who waits
 
     @cached_property
-    def resources(self) -> list[Resource]:
+    def resources(self) -> list[HeldResource]:
         """The workers, threads and pools of all components."""
         parts = self.system.parts
         return [
-            *(Resource(name, "workers", name, self.response_times.utilisation(part)) for name, part in parts.items()),
-            *(Resource(name, "threads", name, self._held(name)) for name, part in parts.items() if part.threads),
-            *(Resource(load.owner, "pool", load.store, load.share) for load in self.pools.values()),
+            *(
+                HeldResource(name, "workers", name, self.response_times.utilisation(part))
+                for name, part in parts.items()
+            ),
+            *(HeldResource(name, "threads", name, self._held(name)) for name, part in parts.items() if part.threads),
+            *(HeldResource(load.owner, "pool", load.store, load.share) for load in self.pools.values()),
         ]
 
     def awaited(self, request: Request, abandoned: Collection[str]) -> set[str]:
@@ -197,7 +200,7 @@ class UserLoads(NetworkState):
     def _arrivals_of(self, system: System) -> dict[str, Arrivals]:
         return arrivals(system, self.load, self.network.nodes, self._solution[2], self.cold)
 
-    def _shares_of_users(self, resource: Resource) -> dict[str, float]:
+    def _shares_of_users(self, resource: HeldResource) -> dict[str, float]:
         """Return the share of a resource's load that each type of users causes, if these users wait for it."""
         callee = self.system.parts[resource.callee]
         is_own_pool = resource.owner != resource.callee
@@ -211,20 +214,20 @@ class UserLoads(NetworkState):
         types = self._calls_of_users.items()
         return {name: work(calls) / total for name, (calls, awaited) in types if callee.name in awaited}
 
-    def _open_share_of(self, resource: Resource) -> float:
+    def _open_share_of(self, resource: HeldResource) -> float:
         return max(1 - math.fsum(self._shares_of_users(resource).values()), 0.0)
 
     def open_share(self, name: str) -> float:
         """Return the share of a component's load that does not fall when the component is slow."""
-        return self._open_share_of(Resource(name, "workers", name, 0.0))
+        return self._open_share_of(HeldResource(name, "workers", name, 0.0))
 
-    def _rejects_calls(self, resource: Resource) -> bool:
+    def _rejects_calls(self, resource: HeldResource) -> bool:
         """Return whether a resource has no queue in which users could wait."""
         part = self.system.parts[resource.owner]
         is_store = resource.kind == "workers" and part.rules is not None
         return is_store and as_workers(part, self.arrivals[part.name], self.network.lost) is None
 
-    def is_overloaded(self, resource: Resource) -> bool:
+    def is_overloaded(self, resource: HeldResource) -> bool:
         """Return whether a resource cannot serve the calls of those who do not wait for it."""
         if resource.share < FULL:
             return False
@@ -264,7 +267,7 @@ class UserLoads(NetworkState):
             state = state._waiting_for(max(queues, key=lambda resource: resource.share))
         return state
 
-    def _waiting_for(self, resource: Resource) -> Self:
+    def _waiting_for(self, resource: HeldResource) -> Self:
         shares = {name: share for name, share in self._shares_of_users(resource).items() if name in self.users}
         visits = {name: reached(self.system, self.network.requests[name]).get(resource.callee, 1.0) for name in shares}
 

@@ -46,7 +46,7 @@ SHARES = np.concatenate([np.linspace(0, 0.9, 91)[:-1], 1 - np.geomspace(0.1, 1e-
 _REQUESTS_PER_PAUSE = 2**12
 
 
-class Sample(NamedTuple):
+class TimeSample(NamedTuple):
     """The requests of one type, or the messages of one queue, that have ended.
 
     `mean` includes those that failed. `times` has the others' times at the `SHARES`, and `errors` their standard
@@ -60,14 +60,14 @@ class Sample(NamedTuple):
     errors: Floats = np.zeros(len(SHARES))
 
 
-class Run(NamedTuple):
+class UserRun(NamedTuple):
     """What a run has measured after its warm-up.
 
     Attributes
     ----------
     calls, seconds : float
         Its length with the warm-up, and the seconds without it.
-    samples : mapping of str to Sample
+    samples : mapping of str to TimeSample
         By request or queue.
     holding : mapping to float
         By component or pool, the mean seconds for which a call holds a thread or a connection.
@@ -77,7 +77,7 @@ class Run(NamedTuple):
 
     calls: float = 0
     seconds: float = 0.0
-    samples: Mapping[str, Sample] = {}
+    samples: Mapping[str, TimeSample] = {}
     holding: Mapping[str | PoolName, float] = {}
     failures: Mapping[str, FailureRates] = {}
 
@@ -109,7 +109,7 @@ class RunInput:
 
 
 @lru_cache(maxsize=512)
-def run_of(run: RunInput) -> Run:
+def run_of(run: RunInput) -> UserRun:
     """Simulate a number of calls. The users' rates in the state set only the start and the latencies of stores."""
     tables = SimulationTables(run.take_state(), has_lags=False)
     system = started(tables, SEED, _REQUESTS_PER_PAUSE, MAX_JOBS)
@@ -134,13 +134,15 @@ def run_of(run: RunInput) -> Run:
             ended.append(system.ended[: clock["ended"]].copy())
             clock["ended"] = 0
             if calls < WARM_UP_SHARE * run.length:
-                start, start_counters, ended = now, system.parts.copy(), [system.ended[:0]]
+                start = now
+                start_counters = system.parts.copy()
+                ended = [system.ended[:0]]
             calls = int(system.parts["jobs"][: len(tables.system.parts)].sum())
             if clock["room"] < tables.max_new_jobs:
                 system = with_larger_tables(system, len(system.jobs), MAX_JOBS)
         step *= min(run.length / STEPS / max(calls - earlier_calls, 1), 2.0)
     records = np.concatenate(ended)
-    return Run(
+    return UserRun(
         calls=run.length,
         seconds=now - start,
         samples={name: _sample(records[records["root"] == kind]) for kind, name in enumerate(tables.groups)},
@@ -149,14 +151,14 @@ def run_of(run: RunInput) -> Run:
     )
 
 
-def _sample(records: NDArray) -> Sample:
+def _sample(records: NDArray) -> TimeSample:
     seconds = records["ended"] - records["came"]
     served = seconds[np.isfinite(records["answered"])]
     if not len(served):
-        return Sample(len(seconds), float(seconds.mean()), 1.0) if len(seconds) else Sample()
+        return TimeSample(len(seconds), float(seconds.mean()), 1.0) if len(seconds) else TimeSample()
     blocks = [served, *np.array_split(served, min(BLOCKS, len(served)))]
     times = np.array([np.interp(SHARES * (len(own) + 1) - 1, np.arange(len(own)), np.sort(own)) for own in blocks])
-    return Sample(
+    return TimeSample(
         size=len(seconds),
         mean=float(seconds.mean()),
         failed=1 - len(served) / len(seconds),

@@ -23,9 +23,9 @@ from .user_runs import (
     RUN_CALLS,
     SHARES,
     WARM_UP_SHARE,
-    Run,
+    UserRun,
     RunInput,
-    Sample,
+    TimeSample,
     run_of,
 )
 from .users import has_users, users_at, users_in_region, without_waits
@@ -95,7 +95,7 @@ class UserState(UserLoads):
     def _think_time(self, name: str) -> float:
         return users_at(self.network.requests[name], self.load)[1]
 
-    def after(self, run: Run) -> UserState:
+    def after(self, run: UserRun) -> UserState:
         """Return the state with the rates of a run. Response times give them with far less noise than counts do."""
 
         def rate(name: str) -> float:
@@ -113,10 +113,10 @@ class UserState(UserLoads):
     def has_store_loads_of(self, guess: UserState) -> bool:
         """Return whether the stores with their own rules have about the latencies that a run has assumed."""
         names = [name for name, part in self.system.parts.items() if part.rules is not None]
-        found = self.at_rates({}, NO_RUN) if names and self.run.failures else self
+        first_attempts = self.at_rates({}, NO_RUN) if names and self.run.failures else self
         return all(
             math.isclose(
-                *(1 - min(state.utilisation(name), MAX_LATENCY_UTILISATION) for state in (found, guess)),
+                *(1 - min(state.utilisation(name), MAX_LATENCY_UTILISATION) for state in (first_attempts, guess)),
                 rel_tol=LATENCY_TOLERANCE,
             )
             for name in names
@@ -169,7 +169,7 @@ class UserState(UserLoads):
 
     def _seconds_needed(self, name: str) -> float:
         """Return how long a run must be for the queues of a request or a message to fill, and for its users' rate."""
-        sample = self.run.samples.get(name, Sample())
+        sample = self.run.samples.get(name, TimeSample())
         reach = self._reach(name)
         seconds = max(float(np.interp(0.99, SHARES, sample.times)), sample.mean)
         seconds += sum(wait * reach.get(part, 0.0) for part, wait in self.missed_waits.items())
@@ -211,7 +211,7 @@ class UserState(UserLoads):
         )
         return self.run.calls if self.run.samples[name].size >= responses else next(lengths, None)
 
-    def _sample(self, name: str, responses: float) -> Sample | None:
+    def _sample(self, name: str, responses: float) -> TimeSample | None:
         if (calls := self._run_length(name, responses)) is None:
             return None
         run = self.run if calls == self.run.calls else run_of(RunInput(self, calls))
@@ -241,13 +241,14 @@ class UserState(UserLoads):
         """The state of the network in which lags are measured, if that is another one."""
         return None if self.network.for_messages is None else state_of(self.network.for_messages, self.load, self.cold)
 
-    def _with_missed_waits(self, name: str, sample: Sample) -> Floats:
+    def _with_missed_waits(self, name: str, sample: TimeSample) -> Floats:
         reach = self._reach(name)
-        return sum(
-            (wait * (1 - reach.get(part, 0.0) <= SHARES) for part, wait in self.missed_waits.items()), sample.times
-        )
+        times = sample.times
+        for part, wait in self.missed_waits.items():
+            times = times + wait * (1 - reach.get(part, 0.0) <= SHARES)
+        return times
 
-    def _percentile(self, name: str, usual_sample: Sample, share: float) -> float:
+    def _percentile(self, name: str, usual_sample: TimeSample, share: float) -> float:
         """Return a percentile, without the digits that its 95% interval leaves open."""
         sample = usual_sample
         if (responses := round(LATE_RESPONSES / (1 - share))) > max(sample.size, MIN_RESPONSES) and sample.size:
@@ -277,9 +278,9 @@ class UserState(UserLoads):
             return None
         return state_of(replace(self.network, system=replace(self.system, requests=requests)), self.load, self.cold)
 
-    def _estimate(self, name: str, sample: Sample | None = None) -> Sample:
+    def _estimate(self, name: str, sample: TimeSample | None = None) -> TimeSample:
         """Return the highest of three lower bounds: the model, the rare types alone, and the few responses of a run."""
-        sample = sample or (Sample() if self._is_too_slow(name) else self.run.samples[name])
+        sample = sample or (TimeSample() if self._is_too_slow(name) else self.run.samples[name])
         is_request = name in self.network.requests
         states = [self._model]
         if self._rare_state is not None and (name in self._rare_requests or not is_request):
@@ -293,7 +294,7 @@ class UserState(UserLoads):
                 times, np.interp(SHARES * response.served, ended, response.step * (np.arange(CELLS) + 0.5))
             )
             failed = max(failed, 1 - response.served)
-        return Sample(failed=failed, times=times)
+        return TimeSample(failed=failed, times=times)
 
     @cached_property
     def _model(self) -> NetworkState:

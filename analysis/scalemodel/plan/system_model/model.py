@@ -279,13 +279,14 @@ class SystemModel(MeasuredSystem):
             if not _grows_by_standbys(part) and (self.only_sizes or not self._lacks_pool(part.name, missed))
         ]
 
-        def multiplied(factor: int) -> Self:
-            sizes = {part.name: part.grown(factor * part.nodes) for part in parts}
-            sizes = {part.name: sizes[part.name] for part in parts if sizes[part.name] <= _max_nodes(part)}
-            return self.having(with_sizes(self.system, sizes))
-
-        models = map(multiplied, NODE_FACTORS)
-        return next((model for model in models if not Check(model, missed.target, missed.situation).missed), None)
+        for factor in NODE_FACTORS:
+            sizes = {
+                part.name: nodes for part in parts if (nodes := part.grown(factor * part.nodes)) <= _max_nodes(part)
+            }
+            model = self.having(with_sizes(self.system, sizes))
+            if not Check(model, missed.target, missed.situation).missed:
+                return model
+        return None
 
     def _lacks_pool(self, name: str, missed: Check) -> bool:
         return (self.state_of(name, missed.situation).pool(name) or 0.0) >= MIN_POOL_SHARE_WITH_WAITS
