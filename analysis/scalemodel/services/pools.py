@@ -223,7 +223,7 @@ def _open_requests(system: System, arrivals: Mapping[str, Arrivals], owner: Part
 
 def pools_prevent_queueing(store: Part, calls: Arrivals, loads: Mapping[PoolName, PoolLoad]) -> bool:
     """Return whether the pools admit no more calls to a node of a component than it has workers."""
-    if store.occupied > 1 + 1 / store.workers:  # a worker is still occupied after the response
+    if not loads or store.occupied > 1 + 1 / store.workers:  # a worker may still be occupied after the response
         return False
     pooler = store.server.pooler
     if pooler is not None and pooler.total <= store.workers:

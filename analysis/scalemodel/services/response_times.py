@@ -404,24 +404,22 @@ class ResponseTimes:
     def worker_wait(self, part: Part) -> Transform:
         """Return the transform of the wait for a worker."""
         if part.name not in self._waits:
-            if not self.arrivals[part.name].rate or not part.latency.mean() or self._workers(part).rules is not None:
+            calls = self.arrivals[part.name]
+            if not calls.rate or not part.latency.mean() or self._workers(part).rules is not None:
                 self._waits[part.name] = NO_DELAY
             elif self._blocking_factor(part) * self.utilisation(part) >= FULL:
                 self._waits[part.name] = NEVER
             elif part.rules is None and (
-                never_queues(self.system, self.nodes, part) or self._pools_prevent_queueing(part)
+                never_queues(self.system, self.nodes, part) or pools_prevent_queueing(part, calls, self.pools)
             ):
                 self._waits[part.name] = NO_DELAY
             else:
                 work = self.occupied(part)
                 wait = sum((share * queue.wait(work) for share, queue in self.queues(part)), np.zeros_like(NEVER))
-                factor = dispersion_factor(part, self.arrivals[part.name], self.groups(part)[0])
-                self._waits[part.name] = self._shortened(wait, factor) if factor < 1 else wait
+                factor = dispersion_factor(part, calls, self.groups(part)[0])
+                # A share of the wait has a shorter mean, and the same decay of its tail.
+                self._waits[part.name] = split_wait(wait, factor)[0] if factor < 1 else wait
         return self._waits[part.name]
-
-    def _shortened(self, wait: Transform, factor: float) -> Transform:
-        """Return a wait with `factor` times the mean and the same decay of its tail."""
-        return split_wait(wait, factor)[0]
 
     def request_calls(self, part: Part) -> list[tuple[float, Steps]]:
         """Return the calls that a component makes for individual request types, with each type's share of its load."""
@@ -619,9 +617,6 @@ class ResponseTimes:
     def pools(self) -> Mapping[PoolName, PoolLoad]:
         """The load of each pool and pooler."""
         return loaded_pools(self.system, self.arrivals, self.nodes, self._lost)
-
-    def _pools_prevent_queueing(self, part: Part) -> bool:
-        return bool(self.pools) and pools_prevent_queueing(part, self.arrivals[part.name], self.pools)
 
     def _queue_of_pool(self, load: PoolLoad) -> WorkerQueue | None:
         """Return the queue for the connections of one pool; None if the pool is too small."""

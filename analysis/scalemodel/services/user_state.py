@@ -23,9 +23,9 @@ from .user_runs import (
     RUN_CALLS,
     SHARES,
     WARM_UP_SHARE,
-    UserRun,
     RunInput,
     TimeSample,
+    UserRun,
     run_of,
 )
 from .users import has_users, users_at, users_in_region, without_waits
