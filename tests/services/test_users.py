@@ -191,6 +191,14 @@ def test_many_users_arrive_at_random_although_the_run_is_shorter_than_their_paus
     assert state.response("GET").quantile(0.99) == pytest.approx(math.log(100) / 200, rel=0.1)
 
 
+@pytest.mark.parametrize("rate", [85, 90, 94])
+def test_a_few_users_do_not_make_the_p99_of_a_busy_queue_noisy(rate):
+    """The store is an M/M/1 queue. The shortest run is up to a third too low."""
+    parts = [Part("web", workers=8, latency=Exponential(1e-5)), Part("db", "store", latency=Exponential(0.01))]
+    state = SystemState(asked(Request("open", rate, "web", calls("db")), users(2, 600.0), parts=parts))
+    assert state.response("open").quantile(0.99) == pytest.approx(math.log(100) / (100 - rate), rel=0.1)
+
+
 @pytest.mark.parametrize("limit", [{"workers": 10}, {"workers": 500, "threads": 10}], ids=["workers", "threads"])
 def test_a_backlog_that_is_longer_than_any_run_follows_littles_law(limit):
     web = Part("web", latency=Exponential(0.01), **limit)

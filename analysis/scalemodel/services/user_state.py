@@ -40,6 +40,9 @@ MIN_RUN_SHARE = 0.25
 NEARLY_FULL = 0.95
 """From this utilisation on, a queue changes as slowly as its users think."""
 
+MAX_P99_ERROR = 0.03
+"""A run is extended until a p99 has this relative standard error, as far as `MAX_CALLS` allows."""
+
 LATE_RESPONSES = MIN_RESPONSES / 100
 """The responses that must lie beyond a percentile."""
 
@@ -214,6 +217,10 @@ class UserState(UserLoads):
     def _sample(self, name: str, responses: float) -> TimeSample | None:
         if (calls := self._run_length(name, responses)) is None:
             return None
+        first = self.run.samples[name]
+        p99, error = (float(np.interp(0.99, SHARES, values)) for values in (first.times, first.errors))
+        if error > MAX_P99_ERROR * p99:
+            calls = max(calls, self._run_length(name, first.size * (error / p99 / MAX_P99_ERROR) ** 2) or MAX_CALLS)
         run = self.run if calls == self.run.calls else run_of(RunInput(self, calls))
         return run.samples[name] if run.samples[name].size else None
 
