@@ -207,6 +207,15 @@ def test_a_backlog_that_is_longer_than_any_run_follows_littles_law(limit):
     assert state.response("GET").quantile(0.5) == pytest.approx(1_000 - 60, rel=MEAN_ERROR)
 
 
+@pytest.mark.parametrize(("nodes", "routing"), [(2, "key"), (3, "round robin"), (8, "key"), (3, "least")])
+def test_the_queues_of_saturated_nodes_drift_apart(nodes, routing):
+    """4,000 users wait. Each division among the nodes is equally likely, unless a balancer evens them out."""
+    web = Part("web", nodes=nodes, routing=routing, latency=Exponential(0.01))
+    state = SystemState(asked(users(4_000 + 100 * nodes, 1.0), parts=[web]))
+    ahead = 4_000 / nodes if routing == "least" else stats.betabinom.ppf(0.99, 4_000, 1, nodes - 1)
+    assert state.response("GET").quantile(0.99) == pytest.approx(0.01 * ahead, rel=0.08)
+
+
 def test_jobs_of_two_minutes_beside_fast_users_keep_their_closed_form():
     parts = [
         Part("web", workers=40, latency=Exponential(0.001)),

@@ -71,6 +71,8 @@ class UserRun(NamedTuple):
         By request or queue.
     holding : mapping to float
         By component or pool, the mean seconds for which a call holds a thread or a connection.
+    waits : mapping to (int, float)
+        By component or pool, the number of its queues, and the mean seconds for which a call waits in one.
     failures : mapping of str to FailureRates
         By component with a timeout.
     """
@@ -79,6 +81,7 @@ class UserRun(NamedTuple):
     seconds: float = 0.0
     samples: Mapping[str, TimeSample] = {}
     holding: Mapping[str | PoolName, float] = {}
+    waits: Mapping[str | PoolName, tuple[int, float]] = {}
     failures: Mapping[str, FailureRates] = {}
 
 
@@ -147,6 +150,7 @@ def run_of(run: RunInput) -> UserRun:
         seconds=now - start,
         samples={name: _sample(records[records["root"] == kind]) for kind, name in enumerate(tables.groups)},
         holding=_holding_times(tables, (start, start_counters), (now, system.parts)),
+        waits=_waits(tables, start_counters, system.parts),
         failures=_failure_rates(tables, start_counters, system.parts),
     )
 
@@ -175,6 +179,14 @@ def _holding_times(tables: SimulationTables, *ends: tuple[float, NDArray]) -> di
         zip(tables.parts, ((after - before) / np.maximum(calls, 1)).tolist(), strict=False)
     )
     return seconds | {pool: seconds[name] for pool, name in tables.connection_pools.items()}
+
+
+def _waits(tables: SimulationTables, before: NDArray, after: NDArray) -> dict[str | PoolName, tuple[int, float]]:
+    seconds = (after["waited"] - before["waited"]) / np.maximum(after["accepted"] - before["accepted"], 1)
+    waits: dict[str | PoolName, tuple[int, float]] = {
+        name: (tables.pools[name].queues, wait) for name, wait in zip(tables.parts, seconds.tolist(), strict=False)
+    }
+    return waits | {pool: waits[name] for pool, name in tables.connection_pools.items()}
 
 
 def _failure_rates(tables: SimulationTables, before: NDArray, after: NDArray) -> dict[str, FailureRates]:

@@ -10,12 +10,13 @@ import numpy as np
 
 from .._base.arrays import Floats
 from .availability import reached
+from .burstiness import service_scv
 from .components import FULL, Request
 from .grid import CELLS
 from .network import Network
 from .network_state import NetworkState, ResponseTime
 from .traffic import FailureRates, Way
-from .user_loads import MAX_LATENCY_UTILISATION, NO_RATE, NO_RUN, UserLoads, with_rates
+from .user_loads import MAX_LATENCY_UTILISATION, NO_RATE, NO_RUN, HeldResource, UserLoads, with_rates
 from .user_runs import (
     MAX_CALLS,
     MIN_P99S_PER_RUN,
@@ -253,7 +254,29 @@ class UserState(UserLoads):
         times = sample.times
         for part, wait in self.missed_waits.items():
             times = times + wait * (1 - reach.get(part, 0.0) <= SHARES)
+        for resource in self.resources:
+            if (probability := reach.get(resource.callee)) and self._has_drifting_queues(resource):
+                times = np.maximum(times, self._long_term_wait(resource, np.minimum((1 - SHARES) / probability, 1.0)))
         return times
+
+    def _has_drifting_queues(self, resource: HeldResource) -> bool:
+        """Return whether single calls saturate equal nodes whose queues nothing keeps equally long."""
+        owner = self.system.parts[resource.owner]
+        callee = self.system.parts[resource.callee]
+        is_regular = owner.routing == "round robin" and not service_scv(owner)
+        is_uneven = callee._skew is not None or callee.name in self.response_times.partitions
+        has_batches = max(self.arrivals[callee.name].batches, default=1) > 1
+        return resource.share > NEARLY_FULL and owner._has_separate_queues and not (is_regular or is_uneven or has_batches)
+
+    def _long_term_wait(self, resource: HeldResource, late_shares: Floats) -> Floats:
+        """Return the waits that some shares of calls exceed in the long run.
+
+        Each division of the waiting calls among the queues is then equally likely, but a run sees only a few of them.
+        """
+        queues, wait = self.run.waits[(resource.owner, resource.callee) if resource.kind == "pool" else resource.owner]
+        if queues < 2:
+            return np.zeros(len(SHARES))
+        return np.minimum(queues * wait * (1 - late_shares ** (1 / (queues - 1))), self.system.parts[resource.callee].timeout)
 
     def _percentile(self, name: str, usual_sample: TimeSample, share: float) -> float:
         """Return a percentile, without the digits that its 95% interval leaves open."""

@@ -33,7 +33,7 @@ ARRIVE = 2**42
 """The event ``ARRIVE + job`` ends the round trip of a call to another region."""
 
 PART = _record(
-    "timeout stall resume worked held since",
+    "timeout stall resume worked held since waited",
     "workers threads attempts jobs accepted holding retried given_up first_due last_due expected",
 )
 """A component.
@@ -42,6 +42,7 @@ PART = _record(
 - stall, resume: start and end of an outage.
 - workers, threads: per node; 0 threads means no limit.
 - jobs, worked, held: counters of jobs, worker seconds and thread seconds.
+- waited: counter of the seconds that jobs have waited for a thread or a worker.
 - accepted, retried, given_up: counters of the jobs that got a thread, of retries, and of calls that finally failed.
 - holding, since: the jobs that hold a thread now, and the sum of the times at which they got it.
 - first_due, last_due: the ends of the list of jobs that may time out.
@@ -82,7 +83,8 @@ node of a round-robin load balancer counts its turns. `first_worker` is the node
 JOB = _record("came due accepted", "operation node caller root attempt call missing failed hit behind earlier later")
 """A job.
 
-- came, due, accepted: the times of the request's arrival, of the timeout, and of getting a thread.
+- came, due, accepted: the times of the request's arrival, of the timeout, and of getting a thread (until then,
+  of reaching the node).
 - root: the first operation of the request.
 - call, missing, failed: the next call, the outstanding responses, and whether one has failed.
 - hit: whether a cache has answered it without calls.
@@ -191,6 +193,7 @@ def work(system, now, one):
     clock.random += STEP
     seconds = quantile(system[0].cells, operation.work, mixed(clock.random))
     part.worked += operation.occupied * seconds
+    part.waited += now - system[0].jobs[one].accepted
     happens(system, done(part, now, seconds), one)
     if operation.occupied != 1:  # otherwise the end of the work also frees the worker
         happens(system, done(part, now, operation.occupied * seconds), RELEASE + system[0].jobs[one].node)
@@ -235,6 +238,7 @@ def book(system, now, one):
     start = max(now, system[0].free_at[first])
     replace_first(system[0].free_at, first, part.workers, done(part, start, operation.occupied * seconds))
     wait = max(done(part, start, seconds) - seconds - now, 0.0)
+    part.waited += wait
     included_wait = min(wait, operation.included_wait)
     response = mapped(system[0].time_maps, operation.time_map, included_wait + seconds) + wait - included_wait
     happens(system, now + response, one)
@@ -259,6 +263,7 @@ def accept(system, now, one):
     job = jobs[one]
     node = system[0].nodes[job.node]
     part = system[0].parts[system[0].operations[job.operation].part]
+    part.waited += now - job.accepted
     job.accepted = now
     node.held += 1
     part.accepted += 1
@@ -326,6 +331,7 @@ def arrive(system, now, one):
         job.node = choose(operation, system[0].nodes, clock)
     node = system[0].nodes[job.node]
     node.open += 1
+    job.accepted = now
     if part.threads == 0 or node.held < part.threads:
         accept(system, now, one)
         return
