@@ -235,6 +235,17 @@ def test_a_request_that_is_too_rare_for_a_run_waits_behind_the_users():
     assert state.response("rare").quantile(0.99) == pytest.approx(stats.gamma.ppf(0.99, 41, scale=0.01), rel=0.1)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("rate", "unconfirmed"), [(0.001, ("admin",)), (50, ())])
+def test_a_pass_names_the_requests_that_are_too_rare_for_a_run(rate, unconfirmed):
+    requests = {
+        "page": {"users": 100, "think_time": "1 s", "service": "web"},
+        "admin": {"rate": rate, "service": "web", "p99": "1 s"},
+    }
+    answer = Plan.of(requests=requests, services={"web": {"nodes": 1, "workers": 8, "latency": "10 ms"}}).evaluate()
+    assert answer._confirmation.unconfirmed == unconfirmed
+
+
 def test_few_users_of_a_store_with_contention_get_the_latency_at_their_own_rate():
     """With 20 users and 40 workers, u = 0.5 / (1 + 0.5 u / (1 - u)), which is u² - 3u + 1 = 0."""
     request = {"users": 20, "service": "db"}

@@ -294,11 +294,14 @@ class UserState(UserLoads):
         has_third_digit = 2 * error < 10.0 ** (magnitude - 1)
         return round(seconds, 1 + has_third_digit - magnitude)
 
+    def is_too_rare(self, name: str) -> bool:
+        """Return whether a request or a message is served, but no run samples it enough."""
+        is_served = self._rate(name) > 2 * NO_RATE and not self._unserved_share(name)
+        return is_served and self._run_length(name, MIN_RESPONSES) is None
+
     @cached_property
     def _rare_requests(self) -> list[str]:
-        """The types of request that no run samples enough."""
-        names = (name for name, rate in self.requests.items() if rate > 2 * NO_RATE and not self._unserved_share(name))
-        return [name for name in names if self._run_length(name, MIN_RESPONSES) is None]
+        return list(filter(self.is_too_rare, self.requests))
 
     @cached_property
     def _rare_state(self) -> NetworkState | None:

@@ -14,6 +14,7 @@ from ...services.network_state import NetworkState
 from ...services.situations import state_in
 from ...services.state import SystemState
 from ...services.trial import has_retries, trial_of
+from ...services.user_state import UserState
 from ...services.users import has_users
 from .measurements import LAGS, PERCENTILES, TIMES, UTILISATION, MeasuredSystem
 
@@ -62,7 +63,22 @@ def with_corrections[Model: MeasuredSystem](model: Model, corrections: Correctio
 
 def confirm(model: MeasuredSystem) -> Confirmation:
     """Simulate a system that meets its targets in the model. A failure is never turned into a pass."""
-    return _confirm_at(model, 1.0) if _needs_simulation(model) else Confirmation(model.system._corrections)
+    confirmation = _confirm_at(model, 1.0) if _needs_simulation(model) else Confirmation(model.system._corrections)
+    return confirmation._replace(unconfirmed=(*confirmation.unconfirmed, *_too_rare_beside_users(model)))
+
+
+def _too_rare_beside_users(model: MeasuredSystem) -> list[str]:
+    """Return the requests and queues of a passing system whose targets no run with users can judge."""
+    subjects = (
+        target.subject
+        for group in model.independent
+        if has_users(group.system) and holds(model, without_cost(model))
+        for target in group.targets
+        if target.metric in TIMES and target.limit is not None
+        for state in group.state(_hardest_first(group)[0]).placements
+        if isinstance(state, UserState) and any(map(state.is_too_rare, _copies(state, target)))
+    )
+    return list(dict.fromkeys(subjects))
 
 
 def confirm_headroom(model: MeasuredSystem) -> Confirmation:
