@@ -43,6 +43,14 @@ def test_ten_messages_are_in_progress(keys, use):
     assert SystemState(plan(**keys).system).use("sender") == pytest.approx(use, rel=0.01)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("keys", [{}, {"partitions": 8}, {"partitions": 8, "threads": 50}], ids=str)
+def test_threads_are_suggested_for_batches_only_where_they_help(keys):
+    threads_help = SystemState(plan(workers=4, **keys | {"threads": 50}).system).use("sender") < 1
+    finding = plan(workers=4, **keys).evaluate()._finding
+    assert ("services.sender.threads" in finding, "share of 1/n" in finding) == (threads_help, not threads_help)
+
+
 def test_one_worker_is_an_mm1_queue():
     state = SystemState(plan(rate=6, nodes=1, workers=1, latency={"constant": "0.01 ms"}).system)
     assert state.lag("jobs").quantile(0.99) == pytest.approx(math.log(100) / (1 / 0.09 - 6), rel=0.02)

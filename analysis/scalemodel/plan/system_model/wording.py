@@ -15,8 +15,9 @@ from ...display import format_share
 from ...services.availability import reached
 from ...services.call_mix import with_faster_calls
 from ...services.causes import cause_of
-from ...services.components import Part
+from ...services.components import Part, System
 from ...services.queue_rules import QueueRules
+from ...services.situations import partitions_for
 from ...services.state import FULL
 from ...stores.quotas import QUANTITIES
 from ..cluster_model.state.costs import currency_of
@@ -116,14 +117,8 @@ class SystemWording:
             cause = pool_sentence(state, target.subject) if is_pool else self._crowded_zone_note(check)
             if _is_after_return(check, state.system.parts[target.subject]):
                 cause = joined(AFTER_RETURN, cause)
-            if _is_thread_limited(check) and (part := state.system.parts[target.subject])._has_default_threads:
-                cause = (
-                    "It handles one message per partition at a time, including its calls. If one call serves a batch "
-                    "of n messages, give that call a share of 1/n."
-                    if part._has_thread_per_partition
-                    else "It handles one message per worker at a time, including its calls. If it batches messages or "
-                    f"does not wait, set services.{part.name}.threads to the messages in progress per node."
-                )
+            if _is_thread_limited(check):
+                cause = _consumer_hint(state.system, state.system.parts[target.subject]) or cause
             return joined(f"{head}: {overuse_text(state, target.subject, target.limit or 1.0)}.", cause)
         if target.metric == CONNECTIONS:
             return limit_failure(self.model, target.subject, check.situation)
@@ -308,6 +303,23 @@ def _in_dollars(part: Part) -> bool:
     if isinstance(part.rules, StoreRules):
         return bool(currency_of(part.rules.design))
     return bool(part.price_basis) or any(machine.price() == part.price for machine in machine_types().values())
+
+
+def _consumer_hint(system: System, part: Part) -> str:
+    """Write how many messages a consumer handles at a time, and how a plan says that it handles more."""
+    if partitions_for(system, part):
+        return (
+            "Each reader of partitions handles one message at a time, including its calls. If one call serves a batch "
+            "of n messages, give that call a share of 1/n."
+            if part.calls
+            else ""
+        )
+    if not part._has_default_threads:
+        return ""
+    return (
+        "It handles one message per worker at a time, including its calls. If it batches messages or does not wait, "
+        f"set services.{part.name}.threads to the messages in progress per node."
+    )
 
 
 def _is_thread_limited(check: Check) -> bool:
