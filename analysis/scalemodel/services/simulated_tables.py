@@ -360,7 +360,7 @@ class SimulationTables:
                 # By Little's law, so many users think in the steady state. The others send a request at once.
                 thinking = min(round(self.load * request.rate * think_time), users)
                 event_times.append(np.zeros(users - thinking))
-                event_times.append(streams.stream(random, kind).exponential(think_time, thinking))
+                event_times.append(np.sort(streams.stream(random, kind).exponential(think_time, thinking)))
                 event_targets.append(np.full(users, kernels.ASK + kind))
         order = np.argsort(np.concatenate(event_times), kind="stable")
         clock["events"] = len(order)
