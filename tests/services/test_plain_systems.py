@@ -9,7 +9,7 @@ from scalemodel.services.state import SystemState
 OPEN = {"rate": 200}
 USERS = {"users": 60, "think_time": 0.25}
 WEB = {"nodes": 2, "workers": 4, "latency": 0.004}
-REQUESTS = 20_000
+REQUESTS = 40_000
 
 
 def pooled(load, pool, **db):
@@ -42,10 +42,10 @@ PLANS = {
 @pytest.mark.weekly(unless=["users with pools", "more threads than workers"])
 @pytest.mark.parametrize("name", PLANS)
 def test_the_percentiles_agree(name):
-    """The p99 of 20,000 correlated responses has a standard error of about 6%."""
+    """The p99 of 40,000 correlated responses has a standard error of about 5%."""
     tables = PLANS[name]
     plain = PlainSystem(tables, REQUESTS / 200)
     state = SystemState(Plan.of(**tables).system)
     times = state.lag("page") if "queues" in tables else state.response("page")
-    assert times.quantile(0.5) == pytest.approx(plain.percentile("page", 0.5), rel=0.15)
+    assert times.quantile(0.5) == pytest.approx(plain.percentile("page", 0.5), rel=0.1)
     assert times.quantile(0.99) == pytest.approx(plain.percentile("page", 0.99), rel=0.15)
