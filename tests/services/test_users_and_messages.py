@@ -99,6 +99,25 @@ def test_a_thread_reads_whole_partitions(rate, partitions, threads, own, direct)
     assert not plan.evaluate().holds
 
 
+def test_a_second_queue_handles_the_messages_of_a_partition_in_parallel():
+    """1,000 messages/s of 21 ms hold 21 of the 300 threads, although there are only 12 partitions."""
+    plan = Plan.of(
+        requests={"page": {"rate": 1_000, "service": "web", "calls": ["jobs"]}},
+        services={
+            "web": WEB,
+            "reader": {"nodes": 3, "workers": 4, "latency": "0.1 ms", "calls": ["local"]},
+            "worker": {"nodes": 3, "workers": 4, "threads": 100, "latency": "1 ms", "calls": ["api"]},
+            "api": {"nodes": 1, "workers": 200, "latency": "20 ms"},
+        },
+        queues={
+            "jobs": {"system": "kafka", "nodes": 3, "partitions": 12, "consumer": "reader"},
+            "local": {"nodes": 3, "workers": 1, "latency": "0 s", "consumer": "worker"},
+        },
+    )
+    assert plan.evaluate().holds
+    assert SystemState(plan.system).threads("worker") == pytest.approx(21 / 300, rel=0.02)
+
+
 def test_an_autoscaler_adds_nodes_until_each_thread_keeps_up_with_its_partitions():
     """A partition needs 50% of a thread, so each of the 24 needs its own."""
     worker = {"nodes": 1, "workers": 2, "threads": 6, "latency": "1 ms", "calls": ["api"], "scale": {"max_replicas": 9}}
