@@ -59,7 +59,7 @@ class ResponseTime:
     _others : tuple of ResponseTime
         Those of other regions, or with a failure in another region. A percentile is the highest of all.
     _percentile : callable, optional
-        Returns the percentiles of a simulation, which replace those of the grid.
+        Returns the percentiles of a simulation, which replace those of the grid. It may need a longer run.
     """
 
     step: float
@@ -77,6 +77,10 @@ class ResponseTime:
     def quantile(self, share: float) -> float:
         """Return the time within which a share of all requests is served; infinite if fewer are ever served."""
         return max(response._own_quantile(share) for response in (self, *self._others))
+
+    def rough_quantile(self, share: float) -> float:
+        """Return a percentile from the grid, without a longer simulation."""
+        return max(replace(own, _percentile=None)._own_quantile(share) for own in (self, *self._others))
 
     def _own_quantile(self, share: float) -> float:
         if self._percentile is not None:

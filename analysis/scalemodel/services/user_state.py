@@ -218,10 +218,17 @@ class UserState(UserLoads):
     def _sample(self, name: str, responses: float) -> TimeSample | None:
         if (calls := self._run_length(name, responses)) is None:
             return None
-        first = self.run.samples[name]
-        p99, error = (float(np.interp(0.99, SHARES, values)) for values in (first.times, first.errors))
-        if error > MAX_P99_ERROR * p99:
-            calls = max(calls, self._run_length(name, first.size * (error / p99 / MAX_P99_ERROR) ** 2) or MAX_CALLS)
+        return self._sample_of_run(name, calls)
+
+    def _precise(self, name: str, sample: TimeSample) -> TimeSample:
+        """Return the sample of a longer run, if the p99 of a sample is too uncertain."""
+        p99, error = (float(np.interp(0.99, SHARES, values)) for values in (sample.times, sample.errors))
+        if error <= MAX_P99_ERROR * p99:
+            return sample
+        responses = sample.size * (error / p99 / MAX_P99_ERROR) ** 2
+        return self._sample_of_run(name, self._run_length(name, responses) or MAX_CALLS) or sample
+
+    def _sample_of_run(self, name: str, calls: float) -> TimeSample | None:
         run = self.run if calls == self.run.calls else run_of(RunInput(self, calls))
         return run.samples[name] if run.samples[name].size else None
 
@@ -266,7 +273,9 @@ class UserState(UserLoads):
         is_regular = owner.routing == "round robin" and not service_scv(owner)
         is_uneven = callee._skew is not None or callee.name in self.response_times.partitions
         has_batches = max(self.arrivals[callee.name].batches, default=1) > 1
-        return resource.share > NEARLY_FULL and owner._has_separate_queues and not (is_regular or is_uneven or has_batches)
+        return (
+            resource.share > NEARLY_FULL and owner._has_separate_queues and not (is_regular or is_uneven or has_batches)
+        )
 
     def _long_term_wait(self, resource: HeldResource, late_shares: Floats) -> Floats:
         """Return the waits that some shares of calls exceed in the long run.
@@ -276,11 +285,13 @@ class UserState(UserLoads):
         queues, wait = self.run.waits[(resource.owner, resource.callee) if resource.kind == "pool" else resource.owner]
         if queues < 2:
             return np.zeros(len(SHARES))
-        return np.minimum(queues * wait * (1 - late_shares ** (1 / (queues - 1))), self.system.parts[resource.callee].timeout)
+        return np.minimum(
+            queues * wait * (1 - late_shares ** (1 / (queues - 1))), self.system.parts[resource.callee].timeout
+        )
 
     def _percentile(self, name: str, usual_sample: TimeSample, share: float) -> float:
         """Return a percentile, without the digits that its 95% interval leaves open."""
-        sample = usual_sample
+        sample = self._precise(name, usual_sample)
         if (responses := round(LATE_RESPONSES / (1 - share))) > max(sample.size, MIN_RESPONSES) and sample.size:
             sample = self._sample(name, responses) or self._estimate(name, sample)
         served = min(1 - sample.failed, 1 - self._unserved_share(name))
