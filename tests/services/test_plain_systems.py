@@ -10,6 +10,7 @@ OPEN = {"rate": 200}
 USERS = {"users": 60, "think_time": 0.25}
 WEB = {"nodes": 2, "workers": 4, "latency": 0.004}
 REQUESTS = 40_000
+QUICK_PLANS = ["users with pools", "more threads than workers"]
 
 
 def pooled(load, pool, **db):
@@ -39,12 +40,12 @@ PLANS = {
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["users with pools", "more threads than workers"])
+@pytest.mark.weekly(unless=QUICK_PLANS)
 @pytest.mark.parametrize("name", PLANS)
 def test_the_percentiles_agree(name):
-    """The p99 of 40,000 correlated responses has a standard error of about 5%."""
+    """The p99 of 40,000 correlated responses has a standard error of up to 8%. Weekly runs are twice as long."""
     tables = PLANS[name]
-    plain = PlainSystem(tables, REQUESTS / 200)
+    plain = PlainSystem(tables, REQUESTS / 200 * (1 if name in QUICK_PLANS else 2))
     state = SystemState(Plan.of(**tables).system)
     times = state.lag("page") if "queues" in tables else state.response("page")
     assert times.quantile(0.5) == pytest.approx(plain.percentile("page", 0.5), rel=0.1)

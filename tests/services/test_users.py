@@ -164,7 +164,7 @@ DB = Part("db", "store", nodes=3, latency=Exponential(0.02))
 )
 def test_closed_workloads_match_the_simulation(system, within):
     state = SystemState(system)
-    found = simulate(system, duration=1e6 / sum(map(state.rate, system.parts)), progress=False)
+    found = simulate(system, duration=4e6 / sum(map(state.rate, system.parts)), progress=False)
     for request in system.requests:
         read = state.response(request.name)
         for share in (0.5, 0.99):
