@@ -13,7 +13,7 @@ from wording import says
 from scalemodel._planner.sizing import resize
 from scalemodel.latency import Constant, Exponential
 from scalemodel.plan import Plan
-from scalemodel.services import Part, Request, System, simulate
+from scalemodel.services import Call, Part, Request, System, simulate
 from scalemodel.services.state import SystemState
 from scalemodel.services.user_runs import run_of
 
@@ -214,6 +214,20 @@ def test_the_queues_of_saturated_nodes_drift_apart(nodes, routing):
     state = SystemState(asked(users(4_000 + 100 * nodes, 1.0), parts=[web]))
     ahead = 4_000 / nodes if routing == "least" else stats.betabinom.ppf(0.99, 4_000, 1, nodes - 1)
     assert state.response("GET").quantile(0.99) == pytest.approx(0.01 * ahead, rel=0.08)
+
+
+def test_equal_jobs_in_turn_keep_the_queues_equal():
+    web = Part("web", nodes=3, latency=Constant(0.01))
+    assert SystemState(asked(users(900, 1.0), parts=[web])).response("GET").quantile(0.99) < 1.1 * (900 / 300)
+
+
+def test_users_of_batches_wait_at_most_for_all_their_calls():
+    """Each of the 8 nodes gets 50 calls of 1 ms from each of the 20 users."""
+    parts = [
+        Part("web", workers=100, calls=calls(Call("db", times=400))),
+        Part("db", "store", nodes=8, latency=Exponential(0.001)),
+    ]
+    assert SystemState(asked(users(20, 0.0), parts=parts)).response("GET").quantile(0.99) == pytest.approx(1, rel=0.2)
 
 
 def test_jobs_of_two_minutes_beside_fast_users_keep_their_closed_form():
