@@ -88,7 +88,11 @@ def test_users_get_what_the_messages_leave_of_a_consumer_with_threads():
     assert state.requests["call"] == pytest.approx(600 - 120, rel=0.05)
 
 
-@pytest.mark.parametrize("direct", [{}, {"call": {"rate": 0.01, "service": "worker"}}], ids=["alone", "direct calls"])
+@pytest.mark.parametrize(
+    "direct",
+    [{}, {"call": {"rate": 0.01, "service": "worker"}}, {"call": RARE_USERS | {"service": "web"}}],
+    ids=["alone", "direct calls", "beside users"],
+)
 @pytest.mark.parametrize(("rate", "partitions", "threads", "own"), [(350, 24, 6, 2), (180, 6, 10, 1)])
 def test_a_thread_reads_whole_partitions(rate, partitions, threads, own, direct):
     """A message takes 40 ms, and the busiest thread has one or two partitions."""
