@@ -166,6 +166,12 @@ def test_short_counts_need_no_option(fitted, export, step):
     assert plan_of(fitted(export(step))["workload"]["history"]).value("rate") == pytest.approx(100)
 
 
+@pytest.mark.parametrize(("sign", "count"), [(".", "6,000"), (",", "6.000")])
+def test_a_plan_keeps_the_decimal_sign_of_its_history(fitted, sign, count):
+    text = counts("time,requests", 30, 60).replace(",6000", f',"{count}"')
+    assert plan_of(fitted(text, "--decimal", sign)["workload"]["history"]).value("rate") == pytest.approx(100)
+
+
 def test_a_forecast_does_not_guess_that_groups_add_up(fitted):
     with pytest.raises(InputError, match="-o sum=true"):
         fitted(counts("time,endpoint,requests", 84, 86_400, ("/a,", "all,")))

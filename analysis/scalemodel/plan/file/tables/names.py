@@ -85,7 +85,7 @@ def word(text: str, options: Iterable[str]) -> str:
     >>> word("Local Quorum", ["LOCAL_ONE", "LOCAL_QUORUM"]), word(" LRU", ["lru"]), word("MRU", ["lru"])
     ('LOCAL_QUORUM', 'lru', 'MRU')
     """
-    option_by_spelling = {squashed(option): option for option in options}
+    option_by_spelling = {squashed(option): option for option in options if squashed(option)}  # not a sign
     spelling = squashed(text)
     return option_by_spelling.get(spelling, option_by_spelling.get(_WORD_ALIASES.get(spelling, ""), text))
 
