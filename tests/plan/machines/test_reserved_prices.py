@@ -45,6 +45,12 @@ def test_pricing_chooses_the_column(plan_with, headers, cells, reserved, on_dema
     assert costs == pytest.approx([6 * HOURS * reserved, 6 * HOURS * on_demand])
 
 
+def test_of_several_ways_to_pay_the_highest_reserved_price_counts(plan_with):
+    cells = "\nsmall,4,16 GiB,".join(["0.3,0,all upfront", "0.3,0.2,no upfront", "0.3,0.09,partial upfront"])
+    plans = [plan_with("On Demand ($/h),Reserved,payment", cells, pricing) for pricing in ("reserved", "on-demand")]
+    assert [plan.evaluate().cost for plan in plans] == pytest.approx([6 * HOURS * 0.2, 6 * HOURS * 0.3])
+
+
 def test_a_reservation_saves_what_the_list_says(plan_with):
     assert "lowers the expected node cost by 33%" in " ".join(plan_with(*BOTH).forecast().full_text().split())
 

@@ -196,8 +196,9 @@ def _read(path: str, _file_version: tuple[int, ...]) -> Mapping[str, Machine]:
                 variants.setdefault(name, set()).add(machine)
     readable_machines = {}
     for name, distinct_rows in variants.items():
-        if len(distinct_rows) == 1:
-            readable_machines[name] = distinct_rows.pop()
+        if len({row._replace(reserved=None) for row in distinct_rows}) == 1:
+            # A lower reserved price may leave out a payment in advance.
+            readable_machines[name] = max(distinct_rows, key=lambda row: row.reserved or 0.0)
         else:
             errors[name] = (
                 f"{prefix}: {name} has {len(distinct_rows)} conflicting rows: keep one region and operating system"
