@@ -38,6 +38,12 @@ def plan_with(tmp_path):
         ("On Demand,Reserved", "$0.30 hourly,$0.0000 hourly", 0.3, 0.3),
         ("On Demand ($/h),Reserved", "0.3,4", 0.3, 0.3),
         ("On Demand ($/h),Reserved 3 years", "0.3,4500", 0.3, 0.3),
+        ("On Demand ($/h),Reserved", "0.3,35%", 0.3, 0.3),
+        ("On Demand ($/h),Reserved (%)", "0.3,35", 0.3, 0.3),
+        ("On Demand ($/h),Reserved", "2,1 yr", 2, 2),
+        ("On Demand ($/h),Reserved", "0.3,36 months", 0.3, 0.3),
+        ("price_per_hour,Reserved (MiB)", "0.3,1024", 0.3, 0.3),
+        ("On Demand ($/h),Reserved", "0.3,0.2 (33% off for 1 year)", 0.2, 0.3),
     ],
 )
 def test_pricing_chooses_the_column(plan_with, headers, cells, reserved, on_demand):

@@ -77,6 +77,7 @@ _PERIOD = re.compile(
     rf"(?:/|\bper\b|\ban?\b)\s*(?P<noun>[a-z]+)|\b(?P<adjective>{'|'.join(_PERIODS)})(?:ly)?\b", re.IGNORECASE
 )
 _TERM = re.compile(r"(?<![^\W_])\d[-_ ]?(?:years?|yrs?|y)(?![^\W_])", re.IGNORECASE)
+_OTHER_QUANTITY = re.compile(rf"(?:{_NUMBER})[-\s]*(?:%|(?:years?|yrs?|y|months?|{_SIZE_UNIT})\b)", re.IGNORECASE)
 _HEADER_UNITS = re.compile(
     rf"(?:{_SIZE_UNIT}|{_CURRENCY}|{'|'.join(_PERIODS)}|per|in|h|hr|hour|day|mo|month|yr|year)", re.IGNORECASE
 )
@@ -253,7 +254,9 @@ def _machine(name: str, cells: Mapping[str, PriceCell]) -> Machine:
 
 
 def _reserved_price(cell: PriceCell, on_demand: float) -> float | None:
-    """Return the yearly price of a reservation; None for a word, a count or 0. Only one period gives a discount."""
+    """Return the yearly price of a reservation; None for another quantity or 0. Only one period gives a discount."""
+    if _OTHER_QUANTITY.match(cell.text) or re.search(rf"%|\b{_SIZE_UNIT}\b", cell.header.replace("_", " ").lower()):
+        return None
     for period in (hours, years / 12, years):
         with suppress(InputError):
             if MIN_RESERVED_SHARE * on_demand < (price := cell.yearly_price(period)) <= on_demand:
