@@ -216,6 +216,20 @@ def test_the_queues_of_saturated_nodes_drift_apart(nodes, routing):
     assert state.response("GET").quantile(0.99) == pytest.approx(0.01 * ahead, rel=0.08)
 
 
+def test_a_saturated_pool_does_not_delay_another_caller_of_its_store():
+    """The other request has no wait, and an exponential time of 5 ms."""
+    service = {"nodes": 3, "workers": 64, "latency": "0.01 ms", "calls": ["db"]}
+    system = Plan.of(
+        requests={
+            "page": {"users": 2_000, "think_time": "1 s", "service": "web"},
+            "other": {"rate": 200, "service": "api"},
+        },
+        services={"web": service | {"pool": 2}, "api": service},
+        stores={"db": {"nodes": 1, "workers": 64, "latency": "5 ms"}},
+    ).system
+    assert SystemState(system).response("other").quantile(0.99) == pytest.approx(0.005 * math.log(100), rel=0.1)
+
+
 def test_equal_jobs_in_turn_keep_the_queues_equal():
     web = Part("web", nodes=3, latency=Constant(0.01))
     assert SystemState(asked(users(900, 1.0), parts=[web])).response("GET").quantile(0.99) < 1.1 * (900 / 300)

@@ -262,7 +262,8 @@ class UserState(UserLoads):
         for part, wait in self.missed_waits.items():
             times = times + wait * (1 - reach.get(part, 0.0) <= SHARES)
         for resource in self.resources:
-            if (probability := reach.get(resource.callee)) and self._has_drifting_queues(resource):
+            probability = min(reach.get(resource.owner, 0.0), reach.get(resource.callee, 0.0))
+            if probability and self._has_drifting_queues(resource):
                 times = np.maximum(times, self._long_term_wait(resource, np.minimum((1 - SHARES) / probability, 1.0)))
         return times
 
