@@ -230,6 +230,13 @@ def test_a_saturated_pool_does_not_delay_another_caller_of_its_store():
     assert SystemState(system).response("other").quantile(0.99) == pytest.approx(0.005 * math.log(100), rel=0.1)
 
 
+def test_a_stated_rate_keeps_the_median_of_its_busy_queues():
+    """Each node is an M/M/1 queue that is 95.5% busy."""
+    web = Part("web", nodes=2, routing="key", latency=Exponential(0.01))
+    state = SystemState(asked(Request("open", 191, "web"), users(2, 600.0), parts=[web]))
+    assert state.response("open").quantile(0.5) == pytest.approx(math.log(2) / 4.5, rel=0.15)
+
+
 def test_equal_jobs_in_turn_keep_the_queues_equal():
     web = Part("web", nodes=3, latency=Constant(0.01))
     assert SystemState(asked(users(900, 1.0), parts=[web])).response("GET").quantile(0.99) < 1.1 * (900 / 300)

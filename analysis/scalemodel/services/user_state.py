@@ -282,13 +282,13 @@ class UserState(UserLoads):
         """Return the waits that some shares of calls exceed in the long run.
 
         Each division of the waiting calls among the queues is then equally likely, but a run sees only a few of them.
+        If the number of these calls varies too, the waits are exponential. The lower of the two is a bound for both.
         """
         queues, wait = self.run.waits[(resource.owner, resource.callee) if resource.kind == "pool" else resource.owner]
         if queues < 2:
             return np.zeros(len(SHARES))
-        return np.minimum(
-            queues * wait * (1 - late_shares ** (1 / (queues - 1))), self.system.parts[resource.callee].timeout
-        )
+        multiples = np.minimum(queues * (1 - late_shares ** (1 / (queues - 1))), -np.log(late_shares))
+        return np.minimum(wait * multiples, self.system.parts[resource.callee].timeout)
 
     def _percentile(self, name: str, usual_sample: TimeSample, share: float) -> float:
         """Return a percentile, without the digits that its 95% interval leaves open."""
