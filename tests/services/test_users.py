@@ -237,6 +237,11 @@ def test_a_stated_rate_keeps_the_median_of_its_busy_queues():
     assert state.response("open").quantile(0.5) == pytest.approx(math.log(2) / 4.5, rel=0.15)
 
 
+def test_a_p99_of_no_time_needs_no_longer_run():
+    parts = [Part("web", workers=8, latency=Constant(0.0)), Part("db", "store", latency=Exponential(0.005))]
+    assert SystemState(asked(users(50, 1.0, Call("db", share=0.0095)), parts=parts)).response("GET").quantile(0.5) == 0
+
+
 def test_equal_jobs_in_turn_keep_the_queues_equal():
     web = Part("web", nodes=3, latency=Constant(0.01))
     assert SystemState(asked(users(900, 1.0), parts=[web])).response("GET").quantile(0.99) < 1.1 * (900 / 300)

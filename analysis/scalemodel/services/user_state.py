@@ -223,7 +223,7 @@ class UserState(UserLoads):
     def _precise(self, name: str, sample: TimeSample) -> TimeSample:
         """Return the sample of a longer run, if the p99 of a sample is too uncertain."""
         p99, error = (float(np.interp(0.99, SHARES, values)) for values in (sample.times, sample.errors))
-        if error <= MAX_P99_ERROR * p99:
+        if not p99 or error <= MAX_P99_ERROR * p99:
             return sample
         responses = sample.size * (error / p99 / MAX_P99_ERROR) ** 2
         return self._sample_of_run(name, self._run_length(name, responses) or MAX_CALLS) or sample
