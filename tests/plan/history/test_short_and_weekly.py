@@ -179,7 +179,13 @@ def test_a_forecast_does_not_guess_that_groups_add_up(fitted):
 
 @pytest.mark.parametrize(
     ("options", "capacity"),
-    [(["--nodes", "4"], 25), (["--operations", "2"], 200), (["-o", "count=requests"], 100), (["--unit", "ms"], 100)],
+    [
+        (["--nodes", "4"], 25),
+        (["--operations", "2"], 200),
+        (["-o", "count=requests"], 100),
+        (["--unit", "ms"], 100),
+        (["-o", "concurrent=true"], 100),
+    ],
 )
 def test_the_options_of_a_load_test_choose_its_reader(fitted, options, capacity):
     tables = fitted(counts("time,requests", 30, 60), *options)

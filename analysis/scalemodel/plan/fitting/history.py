@@ -49,7 +49,7 @@ _CLUSTER_TEMPLATE_LINES = (
 
 def are_meant_as_histories(paths: Sequence[Path], options: Mapping[str, Any], *, describes_test: bool) -> bool:
     """Return whether `fit` reads files as histories. Where both readers can, the options decide."""
-    if options.keys() & COLUMN_NAMES_BY_ROLE.keys() or options.get("unit") in LATENCY_UNITS:
+    if options.keys() & {*COLUMN_NAMES_BY_ROLE, "concurrent"} or options.get("unit") in LATENCY_UNITS:
         return False
     if "column" in options:
         return True
