@@ -196,10 +196,11 @@ def test_settings_that_a_vendor_lacks_are_rejected(queue, said):
 
 
 def test_the_example_with_kafka():
-    """2,300 messages/s of 2 kB for 7 days with 3 replicas are 8.35 TB of 12, and 288 segments await deletion."""
+    """2,300 messages/s of 2 kB for 7 days with 3 replicas are 8.35 TB of 12, and 144 segments await deletion."""
     found = read_plan(ROOT / "data/systems/clickstream.toml").evaluate()
-    assert disk_space(found, "a zone lost") == pytest.approx((8.346e12 + 288 * GiB) / 12e12, rel=1e-3)
-    assert advised_change(found) == {"stores.index.nodes": 11}
+    assert disk_space(found, "a zone lost") == pytest.approx((8.346e12 + 144 * GiB) / 12e12, rel=1e-3)
+    # At peak, each of the 48 partitions gets 144 messages/s of 7 ms, which one thread cannot handle.
+    assert advised_change(found) == {"stores.index.nodes": 11, "queues.events.partitions": 71}
 
 
 @pytest.mark.weekly
