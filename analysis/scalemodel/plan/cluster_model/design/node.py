@@ -19,6 +19,9 @@ NODE_KEYS = ("pricing", "price", "vcpu", "disk", "memory", "network", "disk_band
 
 MONTHS_PER_YEAR = 12.0
 
+MIN_WHOLE_SHARE = 0.97
+"""A stated amount with this share of a machine's is all of it. "64 GB" is 97.7% of the usable part of 64 GiB."""
+
 LOCAL_DISK_TOLERANCE = 1.25
 """A given disk size up to this multiple of the machine's local disks means these; a larger one means a volume."""
 
@@ -275,22 +278,24 @@ class Node:
     def on_machine(self, machine: MachineType, placing: Placing) -> Node:
         """Return the node on another machine, at its list price.
 
-        A given figure stays only as far as the machine has as much. The design then meets its targets whether or not
-        the plan keeps that key. The size and speed of a volume do not limit the local disks that replace it.
+        A given figure stays only as far as the machine has as much. Memory, vCPUs or a network that were all of the old
+        machine's become all of the new one's. The size and speed of a volume do not limit the local disks that replace
+        it.
         """
         has_local_disks = machine.disk is not None
         if has_local_disks and self.on_volume and not placing.in_memory:
             without_volume = replace(self, machine=machine, disk=None, iops=None, disk_bandwidth=None)
             return without_volume.on_machine(machine, placing)
+        old_machine = self.machine or machine
         return replace(
             self,
             machine=machine,
             price=None,
             has_default_price=False,
-            vcpu=self.vcpu and min(self.vcpu, machine.vcpu),
+            vcpu=_moved(self.vcpu, old_machine.vcpu, machine.vcpu),
             disk=_at_most(self.disk, machine.memory if placing.in_memory else machine.disk),
-            memory=_at_most(self.memory, machine.memory),
-            network=_at_most(self.network, machine.network),
+            memory=_moved(self.memory, old_machine.memory, machine.memory),
+            network=_moved(self.network, old_machine.network, machine.network),
             iops=_at_most(self.iops, machine.write_iops if has_local_disks else None),
             disk_bandwidth=_at_most(self.disk_bandwidth, machine.write_bandwidth if has_local_disks else None),
         )
@@ -306,6 +311,13 @@ def _through_link(stated_limit: float | None, link_limit: float | None, fastest_
     if stated_limit is not None:
         return _at_most(stated_limit, link_limit)
     return _at_most(link_limit, fastest_volume)
+
+
+def _moved(stated: float | None, old_amount: float | None, new_amount: float | None) -> float | None:
+    """Return a stated amount of a resource on another machine. Less than the old machine had is a cap, which stays."""
+    if stated and old_amount and new_amount and new_amount > old_amount and stated >= MIN_WHOLE_SHARE * old_amount:
+        return new_amount
+    return _at_most(stated, new_amount)
 
 
 def _at_most(value: float | None, limit: float | None) -> float | None:

@@ -232,13 +232,13 @@ def keys_text(change: Change) -> str:
 
 
 def with_unit(key: str, value: Any) -> Any:
-    """Return the size of a cache, or the size or the bandwidth of a volume, with its unit. Other values stay."""
+    """Return the size of a cache, a memory or a volume, or the bandwidth of a volume, with its unit. Others stay."""
     if key.endswith("cache.bytes") and isinstance(value, int | float):
         texts = (format_bytes(value, decimal=decimal) for decimal in (True, False))
         return next((text for text in texts if abs(quantity(text, "bytes", key) - value) < 1), value)
     table, _, name = key.rpartition(".")
-    is_of_volume = name in ("disk", "disk_bandwidth") and not table.endswith(("targets", "observed"))
-    return volume_text(name, value) if is_of_volume and isinstance(value, int | float) else value
+    is_of_node = name in ("disk", "disk_bandwidth", "memory") and not table.endswith(("targets", "observed"))
+    return volume_text(name, value) if is_of_node and isinstance(value, int | float) else value
 
 
 def over_budget_text(words: Wording, cheapest: Fix[Any], head: str = "No fix") -> str:
