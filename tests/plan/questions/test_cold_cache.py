@@ -9,6 +9,7 @@ from wording import starts_with
 from scalemodel.plan import Plan, read_plan
 
 PLANS = TEST_PLANS / "questions"
+CPU_TIMES = {"read": "50 us", "write": "200 us"}
 
 
 def a_store(nodes, **cache):
@@ -112,3 +113,16 @@ def test_the_stated_loss_is_the_largest_whole_percentage_without_overload(rate, 
     assert answer.table["loss_without_overload_percent"].iloc[-1] == 100 * answer.most_lost
     assert plan.cold_cache(lost=percent / 100).overloaded_seconds == 0
     assert plan.cold_cache(lost=(percent + 1) / 100).overloaded_seconds > 0
+
+
+def test_misses_saturate_the_cpu_if_they_spare_the_busier_disk():
+    plan = Plan.of(
+        system="postgresql",
+        workload={"rate": 40_000, "read_fraction": 0.8, "objects": "50M", "object_bytes": "1 kB", "alpha": 0.9},
+        cluster={"nodes": 3, "zones": 3, "machine": "r6i.2xlarge", "iops": 12_000, "cpu": CPU_TIMES},
+        cache={"objects": "5M"},
+    )
+    answer = plan.cold_cache()
+    assert answer.busiest_utilisation == pytest.approx(answer.busiest_utilisation_without_cache)
+    # 8,000 writes/s take 1.6 of the 8 vCPUs, and the rest serves reads of 50 µs
+    assert answer.worst.capacity == pytest.approx((8 - 1.6) / 50e-6)

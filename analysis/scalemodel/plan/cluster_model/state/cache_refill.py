@@ -20,6 +20,9 @@ DEFAULT_FETCH_TIME = 0.005
 DEFAULT_TTL = 1 * minutes
 """The TTL for which a stampede is calculated if the cache has none."""
 
+ROUNDING_ERROR = 1e-9
+"""Utilisations that differ by less are equal."""
+
 FILLED_SHARES = np.append(0.0, np.geomspace(1e-8, 1.0, 400))
 """The shares of an observed cache at which its refill is calculated."""
 
@@ -60,21 +63,30 @@ def fetch_time(warm: State) -> float:
     return seconds if math.isfinite(seconds) else client_timeout(warm.model.design.clients)
 
 
+def _miss_capacity(warm: State, cold: State) -> float:
+    """Return the misses per second that saturate the nodes of one region; ``inf`` if misses add no load."""
+    utilisations = [(warm.utilisation.median, cold.utilisation.median)]
+    if cold.utilisation.median <= 1:  # with still more misses, another resource can be the first to saturate
+        utilisations += [(warm.resources.get(name, 0.0), cold.resources[name]) for name in cold._loads.by_resource]
+    # The share of the cache's hits that each spare capacity could serve.
+    shares = [(1 - before) / (after - before) for before, after in utilisations if after - before > ROUNDING_ERROR]
+    absorbable_share = 0.0 if warm.utilisation.median >= 1 else min(shares, default=math.inf)
+    if math.isinf(absorbable_share):
+        return math.inf
+    return _read_rate(warm) * (1 - warm.hit_ratio * (1 - absorbable_share))
+
+
 def refill(warm: State, cold: State, lost: float = 1.0) -> WarmUp:
     """Return the warm-up of the cache in one region after it has lost a share of its contents."""
     hits = warm.hits
     assert hits is not None
-    read_rate = _read_rate(warm)
-    warm_utilisation = warm.utilisation.median
-    # The share of the cache's hits that the spare capacity of the nodes could serve.
-    absorbable_share = max(0.0, (1 - warm_utilisation) / max(cold.utilisation.median - warm_utilisation, 1e-9))
     warm_up = WarmUp(
-        rate=read_rate,
+        rate=_read_rate(warm),
         size=float(hits.counts @ hits.hits),
         lost=lost,
         steady_hit_ratio=hits.hit_ratio,
         fill_time=math.inf,
-        capacity=read_rate * (1 - warm.hit_ratio * (1 - absorbable_share)),
+        capacity=_miss_capacity(warm, cold),
         counts=hits.counts,
         probabilities=hits.probabilities,
         hits=hits.hits,  # the model's hit ratios, which include writes and the TTL
