@@ -17,6 +17,8 @@ from .questions.cache_size import CacheSize
 lazy from ..cache import MissRatioCurve, Trace, miss_ratio_curve
 lazy from ..cache.curve import target_miss_ratio
 lazy from ..cache.traced_hits import as_stored
+lazy from ..workload.origin import listed, shown
+lazy from ..workload.table_columns import may_name_sizes
 lazy from ..workload.trace import as_trace
 
 type LazyMissRatioCurve = MissRatioCurve  # in a field, the name itself would be imported at once
@@ -83,12 +85,19 @@ class CacheTarget:
             trace = Trace.read(log) if isinstance(log, str | Path) else as_trace(log, "log")
         except OSError as error:
             raise InputError(f"the log cannot be read ({reason_of(error)}): enter the path of a file") from None
+        except _check.NoKeyField as error:
+            raise InputError(
+                f"{error.fault}; name the column of the keys 'key' in a header line, or "
+                "pass scalemodel.cache.Trace.read(FILE, key=FIELD) as the log"
+            ) from None
         curve = miss_ratio_curve(trace)
         ratio, is_reached, objects = _smallest_size(curve, _share(hit_ratio))
         if trace.sizes is None:
             size = _mean_bytes(object_bytes)
             memory = objects * server_bytes(size)
             sizes_text = f"assumes objects of {format_bytes(size, decimal=size % KiB != 0)}"
+            if unused_names := listed(map(shown, filter(may_name_sizes, trace.origin.left_out))):
+                sizes_text += f". It does not use {unused_names}: a column of object sizes must be named 'size'"
         else:
             sizes_text = "has the object sizes of the log"
             *_, memory = _smallest_size(miss_ratio_curve(as_stored(trace), by="bytes"), ratio)

@@ -12,7 +12,7 @@ from typing import Any
 import numpy as np
 
 from .._base.arrays import Words
-from .._base.check import is_column, must_be
+from .._base.check import NoKeyField, is_column, must_be
 from .._base.keys import are_uuids, key_column
 from .._base.texts import Texts
 from .._io.compressed import Decompressed
@@ -123,9 +123,13 @@ def naming(path: Path) -> Iterator[None]:
     except BAD_INPUT as error:
         if str(path) in str(error):
             raise
-        if str(error).startswith("it "):
-            raise InputError(f"{path} {str(error)[3:]}") from None
-        raise InputError(f"{path}: {error}") from None
+        if isinstance(error, NoKeyField):
+            raise NoKeyField(_about(path, error.fault), error.remedy) from None
+        raise InputError(_about(path, str(error))) from None
+
+
+def _about(path: Path, fault: str) -> str:
+    return f"{path} {fault[3:]}" if fault.startswith("it ") else f"{path}: {fault}"
 
 
 def blocks_of_part(path: Path, format: str, options: dict[str, Any]) -> Iterator[Columns]:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import numpy as np
 
-from .._base.check import quoted, warn
+from .._base.check import NoKeyField, quoted, warn
 from .._tables import Table, Text, is_value, plain
 from .._tables.layout import SEPARATORS, TableLayout
 from .._tables.rows import W3C_DIRECTIVE
@@ -87,7 +87,7 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
         ):
             return "webcachesim"
         if is_value(fields[0][0]) and is_value(fields[-1][0]):
-            raise InputError(f"each line has several fields{_key_field_advice(source, complete_lines)}")
+            raise _no_key_field("each line has several fields", source, complete_lines)
     has_no_separator = not any(separator in line for line in complete_lines for separator in SEPARATORS)
     if not has_no_separator and (_is_table(source) or (key and _names_a_column(source, key[0]))):
         return "csv"
@@ -152,14 +152,12 @@ def _format_of_lines(source: Source, lines: list[str], key: Fields) -> str:
     if not times and not have_several_fields(lines):
         return "txt"
     if key:
-        raise InputError(
-            f"it has no column {quoted(key[0])}, and each line has several fields{_key_field_advice(source, lines)}"
-        )
+        raise _no_key_field(f"it has no column {quoted(key[0])}, and each line has several fields", source, lines)
     _refuse_log(source, lines, times)
     if not times and not _has_header(lines):
         return "lines"
     doubt = "they have a time among their fields" if times else f"the first looks like a header, {quoted(lines[0])}"
-    warn(f"whole lines of the trace are read as keys, although {doubt}{_key_field_advice(source, lines)}")
+    warn(str(_no_key_field(f"whole lines of the trace are read as keys, although {doubt}", source, lines)))
     return "txt"
 
 
@@ -190,12 +188,12 @@ def warn_if_no_key_lasts(source: Source, keys: list[str]) -> None:
         lasting_lines = set(last_lines).intersection(keys[:end])
         if sum(line in lasting_lines for line in last_lines) >= MIN_LASTING_SHARE * len(last_lines):
             return
-    advice = _key_field_advice(source, keys)
-    warn(f"whole lines of the trace are read as keys, although hardly any of them recurs later{advice}")
+    doubt = "whole lines of the trace are read as keys, although hardly any of them recurs later"
+    warn(str(_no_key_field(doubt, source, keys)))
 
 
-def _key_field_advice(source: Source, lines: list[str]) -> str:
-    """Return a record with the numbers of its fields, and how to select one."""
+def _no_key_field(fault: str, source: Source, lines: list[str]) -> NoKeyField:
+    """Add a record with the numbers of its fields to a fault, and how to select one."""
     records = records_of_lines(lines[:SAMPLED_RECORDS])
     layout = Table(source, named=False).layout
     listing = records.listing()
@@ -205,10 +203,10 @@ def _key_field_advice(source: Source, lines: list[str]) -> str:
         if layout.separator != "\t" and _most_have(lines, r"\S\s+\S") and not _has_header_row(source):
             columns = Records.numbered(layout.sample).example(MAX_COMPARED_FIELDS)
             listing = f"with --format fields, {records.listing()}; with --format csv, it has {columns}"
-    return (
-        f" ({listing}); select the key field with --key NUMBER, or use --format txt if "
-        'the whole line is the key. In a plan, write trace = { file = "...", key = NUMBER }, or format = "txt" in '
-        "place of the key"
+    return NoKeyField(
+        f"{fault} ({listing})",
+        "select the key field with --key NUMBER, or use --format txt if the whole line is the key. In a plan, write "
+        'trace = { file = "...", key = NUMBER }, or format = "txt" in place of the key',
     )
 
 
@@ -240,9 +238,7 @@ def refuse_column_of_records(source: Source, values: list[str]) -> None:
 
 def _refuse_log(source: Source, lines: list[str], times: list[str]) -> None:
     if times and _is_log(lines, times):
-        raise InputError(
-            f"it is a log, in which each line has a time among its fields{_key_field_advice(source, lines)}"
-        )
+        raise _no_key_field("it is a log, in which each line has a time among its fields", source, lines)
 
 
 def _is_log(lines: list[str], times: list[str]) -> bool:

@@ -1,0 +1,47 @@
+"""The columns of a log from which a cache is sized."""
+
+import pytest
+
+from scalemodel import Plan
+from scalemodel.errors import InputError
+from scalemodel.plan import CacheTarget
+
+
+def log(folder, header, value):
+    path = folder / "log.csv"
+    path.write_text(f"{header}\n" + "".join(f"{key},{value}\n" for key in "abc" * 100), encoding="utf-8")
+    return path
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [("size", 4000), ("value_len", 4000), ("valueSize", 4000), ("size_kb", 4), ("Object size in kB", 4)],
+)
+def test_a_column_of_sizes_is_used(tmp_path, name, value):
+    target = CacheTarget.of_log(log(tmp_path, f"key,{name}", value), 0.9)
+    assert target.memory == pytest.approx(3 * (1.1 * 4000 + 120))
+
+
+@pytest.mark.parametrize(("name", "is_named"), [("key_size", True), ("resp_len", True), ("client", False)])
+def test_a_column_that_may_hold_sizes_is_named_as_unused(tmp_path, name, is_named):
+    target = CacheTarget.of_log(log(tmp_path, f"key,{name}", 4000), 0.9, object_bytes=1000)
+    assert target.memory == pytest.approx(3 * (1.1 * 1000 + 120))
+    assert (f"does not use '{name}'" in target.basis) == is_named
+
+
+@pytest.mark.parametrize(
+    ("text", "fields"),
+    [
+        ("user,page\nann,home\nbob,cart\n", "user, page"),
+        ("1,101,4608\n2,102,4608\n3,101,512\n", "2='102'"),
+        ("1700000000 get user:1\n1700000001 get user:2\n", "3='user:"),
+    ],
+)
+def test_a_missing_key_column_gets_the_remedy_of_its_caller(tmp_path, text, fields):
+    path = tmp_path / ("log.csv" if "," in text else "log.txt")
+    path.write_text(text, encoding="utf-8")
+    with pytest.raises(InputError, match=rf"{fields}.*Trace\.read\(FILE, key=FIELD\)") as of_log:
+        CacheTarget.of_log(path, 0.9)
+    with pytest.raises(InputError, match=rf"{fields}.*trace = \{{ file") as of_plan:
+        Plan.of(workload={"rate": 1, "trace": str(path)}, cluster={"nodes": 3, "capacity": 10})
+    assert "--key" not in f"{of_log.value} {of_plan.value}"
