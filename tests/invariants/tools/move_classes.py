@@ -12,7 +12,7 @@ CLASSES = ("none", "resize", "migrate", "redesign")
 RESIZING_KEYS = {
     *("nodes", "shards", "disk", "iops", "disk_bandwidth", "bandwidth", "vcpu", "capacity", "pricing", "standbys"),
     *("pool", "timeout", "attempts", "backoff", "budget", "breaker", "max_concurrent", "max_replicas"),
-    *("max_read_units", "max_write_units", "max_cluster_nodes", "max_item", "advised_data"),
+    *("max_read_units", "max_write_units", "max_cluster_nodes", "max_item", "advised_data", "memory", "network"),
 }
 MAX_ROUTINE_CONNECTIONS = 500
 
