@@ -89,25 +89,13 @@ def plan_of(export):
 
 
 def outcome(kind, seed):
-    """Return whether a plan warns, and whether it is over 10% too low without a warning.
-
-    A plan must also pass at the level of a rise in the last day. So that level counts, and a pass that it leaves
-    unconfirmed counts as a warning.
-    """
+    """Return whether a plan warns, and whether it is over 10% too low without a warning."""
     export = made_export(kind, seed)
-    plan = plan_of(export)
-    evaluation = plan.evaluate()
+    evaluation = plan_of(export).evaluate()
     state = evaluation.model.under(PEAK_RATE)
     cpu = state.cpu.utilisation.median
-    read_p99 = state.reads.quantile(0.99) if cpu < 1 else np.inf
-    for check in evaluation._caveats.sample_checks:
-        if check.level_after_rise is not None:
-            risen = plan.replace(**{f"observed.{check.key}": check.level_after_rise}).evaluate().model.under(PEAK_RATE)
-            cpu = max(cpu, risen.cpu.utilisation.median)
-            read_p99 = max(read_p99, risen.reads.quantile(0.99) if cpu < 1 else np.inf)
-    is_low = cpu < 1 and (export.cpu > TOLERANCE * cpu or export.read_p99 > TOLERANCE * read_p99)
-    is_doubted = any(estimate.variation.name == "samples" for estimate in evaluation._decision.unconfirmed)
-    warns = bool(evaluation.file_warnings) or is_doubted
+    is_low = cpu < 1 and (export.cpu > TOLERANCE * cpu or export.read_p99 > TOLERANCE * state.reads.quantile(0.99))
+    warns = bool(evaluation.file_warnings)
     return {"kind": kind, "silent pass": is_low and not warns, "warns": warns}
 
 

@@ -166,6 +166,15 @@ class SampleCheck:
             sentences.append(f"That exceeds the limit of {self._figure_text(self.target)}.")
         return joined(*sentences)
 
+    @property
+    def rise_text(self) -> str:
+        """Describe a `rise` that the reading does not follow, because the last day had no such peak."""
+        day = self.week.used(self.key).index[-1]
+        return (
+            f"at equal rates, the {self.name} was {self.rise:.0%} higher in the last 24 hours than on "
+            f"{day.day_name()}, which gave the reading of {self.text_of(self.week.reading(self.key))}."
+        )
+
 
 def sample_checks(planned: Any, component: CalibratedComponent, peak_rate: float) -> Iterator[SampleCheck]:
     """Yield a check for each measurement in use that was taken from Series with times.
@@ -195,14 +204,17 @@ def _planned_value(planned: Any, component: CalibratedComponent, key: str) -> fl
 
 
 def sample_warnings(checks: Sequence[SampleCheck]) -> list[str]:
-    """Return a warning for each recurring excess. The last one says what to do."""
+    """Return a warning for each contradiction. The last of each kind says what to do."""
     excesses = [f"Warning: {check.excess_text}" for check in checks if check.has_recurring_excess]
     if excesses:
         excesses[-1] += (
             " The size and the forecast leave this out. If the highest rate is a batch job, pass the rate without it."
             " Check also that the Series have the same time zone."
         )
-    return excesses
+    rises = [f"Warning: {check.rise_text}" for check in checks if check.rise]
+    if rises:
+        rises[-1] += " If that will last, export again after the next peak."
+    return excesses + rises
 
 
 def _usual_periods(excess: pd.Series, week: SampledWeek) -> tuple[str, pd.Series]:
