@@ -4,12 +4,18 @@ import json
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
-from itertools import chain
+from itertools import chain, compress
 
 ROWS_PER_PACK = 256
 
 Group = tuple[str, ...]
 Row = tuple[str, ...]
+Columns = list[list[str]]
+
+
+def rows_of(blocks: Iterator[Columns]) -> Iterator[Row]:
+    """Yield the rows of some blocks."""
+    return chain.from_iterable(zip(*columns, strict=True) for columns in blocks)
 
 
 class SeriesCells:
@@ -17,8 +23,8 @@ class SeriesCells:
 
     Parameters
     ----------
-    rows : function
-        Given the names of some columns, yields the date of each row and its cells in these columns.
+    blocks : function
+        Given the names of some columns, yields the dates and these columns in blocks.
     columns : sequence of str
         The columns with values.
     clock_column : str
@@ -29,26 +35,25 @@ class SeriesCells:
 
     def __init__(
         self,
-        rows: Callable[..., Iterator[Row]],
+        blocks: Callable[..., Iterator[Columns]],
         columns: Sequence[str],
         clock_column: str,
         label_columns: Sequence[str],
     ) -> None:
-        self._rows = rows
+        self._blocks = blocks
         self._columns = list(columns)
         self._clock_column = clock_column
         self._label_columns = label_columns
         self._has_read = False
 
-    def of(self, column: str, group: Group) -> Iterator[Row]:
-        """Yield the date, the time of day and the cell of each row of a group."""
+    def of(self, column: str, group: Group) -> Iterator[Columns]:
+        """Yield the dates, the times of day and the cells of a group, in blocks."""
         if not self._has_read:
             self._has_read = True
-            rows = self._rows(self._clock_column, column, *self._label_columns)
-            return (row[:3] for row in rows if row[3:] == group) if group else rows
-        packs = self._packs[group]
+            blocks = self._blocks(self._clock_column, column, *self._label_columns)
+            return (_of_group(block, group) for block in blocks) if group else blocks
         indices = 0, 1, 2 + self._columns.index(column)
-        return chain.from_iterable(zip(*(json.loads(pack[index]) for index in indices), strict=True) for pack in packs)
+        return ([json.loads(pack[index]) for index in indices] for pack in self._packs[group])
 
     @cached_property
     def _packs(self) -> dict[Group, list[list[str]]]:
@@ -60,7 +65,7 @@ class SeriesCells:
         def pack(group: Group) -> None:
             packs[group].append(list(map(json.dumps, zip(*waiting_rows.pop(group), strict=True))))
 
-        for row in self._rows(self._clock_column, *self._columns, *self._label_columns):
+        for row in rows_of(self._blocks(self._clock_column, *self._columns, *self._label_columns)):
             group = row[width:]
             waiting_rows[group].append(row[:width])
             if len(waiting_rows[group]) == ROWS_PER_PACK:
@@ -68,3 +73,9 @@ class SeriesCells:
         for group in list(waiting_rows):
             pack(group)
         return packs
+
+
+def _of_group(block: Columns, group: Group) -> Columns:
+    """Return the first three columns, in the rows whose other cells name a group."""
+    is_member = [labels == group for labels in zip(*block[3:], strict=True)]
+    return [list(compress(cells, is_member)) for cells in block[:3]]
