@@ -166,3 +166,15 @@ def test_slow_requests_with_two_decimals_are_no_gzip_ratio(log):
 @pytest.mark.parametrize("hit", ["0.000 -", "0.000 - HIT"])
 def test_cache_hits_keep_their_time_beside_connections_of_0_seconds(log, hit):
     assert log([hit, hit, "0.034 0.000", hit, "0.051 0.000"]).low == pytest.approx([0, 0, 0.034, 0, 0.051])
+
+
+@pytest.mark.parametrize("connect_times", [[0.001], [0.0, 0.001, 0.002], [0.0, 0.004], [0.021, 0.022, 0.024]])
+def test_slow_requests_keep_their_time_beside_a_connect_time(log, connect_times):
+    times = (175 * usual_times(50)).round(3)
+    pairs = zip(times, np.resize(connect_times, 50), strict=True)
+    assert log([f"{time:.3f} {connect_time:.3f}" for time, connect_time in pairs]).low == pytest.approx(times)
+
+
+def test_times_that_every_line_of_a_fast_server_has_are_kept(log):
+    trailers = ["0.001 0.000 0.001", "0.001 0.000 0.000", "0.002 0.000 0.001"]
+    assert log(trailers).low == pytest.approx([0.001, 0.001, 0.002])

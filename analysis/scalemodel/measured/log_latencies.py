@@ -32,6 +32,9 @@ MIN_EPOCH_SECONDS = 1e9
 MAX_RATIO_TO_NEXT_TIME = 100
 """A time of over a second that is this many times the next is probably no latency, but such as $connection_time."""
 
+MAX_CONNECT_SPREAD = 0.005
+"""A connect time is a round trip, so its quartiles are at most these seconds apart. This is an assumption."""
+
 LatencyReader = Callable[[Any], Floats]
 """Returns the seconds of each line, given its text after the size; NaN where there are none."""
 
@@ -68,12 +71,13 @@ def _times_by_line(examples: list[str], constants: list[str]) -> list[list[str]]
 
 
 def _constants(examples: list[str]) -> list[str]:
-    """Return the numbers that every line has, such as a version. A line's only time is none, if others vary."""
+    """Return the numbers that every line has, such as a version, unless they may be a line's only times."""
     lines = set(map(frozenset, _times_by_line(examples, [])))
     shared = frozenset.intersection(*lines) if len(examples) > 1 else frozenset()
-    if len(lines) > 1:
-        return sorted(text for text in shared if frozenset([text]) not in lines)
-    return [text for text in shared if len(shared) == 1 and float(text) >= 1]  # a very fast server's times can be equal
+    if all(line - shared for line in lines):
+        return sorted(shared)
+    # A very fast server's times can be equal, and so can all lines of a short log.
+    return sorted(text for text in shared if float(text) >= 1 and (len(lines) > 1 or len(shared) == 1))
 
 
 def _has_inner_times(examples: list[str], constants: list[str]) -> bool:
@@ -84,8 +88,11 @@ def _has_inner_times(examples: list[str], constants: list[str]) -> bool:
 
 def _check_longest_times(examples: list[str], constants: list[str]) -> None:
     pairs = [sorted(map(float, times))[-2:] for times in _times_by_line(examples, constants) if len(times) > 1]
-    next_time, longest = np.median(pairs, axis=0) if 2 * len(pairs) > len(examples) else (0.0, 0.0)
-    if longest > max(1, MAX_RATIO_TO_NEXT_TIME * next_time):
+    if 2 * len(pairs) <= len(examples):
+        return
+    next_time, longest = np.median(pairs, axis=0)
+    next_time_spread = np.ptp(np.percentile(pairs, (25, 75), axis=0)[:, 0])
+    if longest > max(1, MAX_RATIO_TO_NEXT_TIME * next_time) and next_time_spread > MAX_CONNECT_SPREAD:
         raise InputError(
             f"its latency is ambiguous, because its lines have times of about {longest:.3f} s and {next_time:.3f} s: "
             "name the latency, as in rt=$request_time"

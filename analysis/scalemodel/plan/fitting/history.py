@@ -81,8 +81,18 @@ def is_history(path: Path) -> bool:
     has_latencies = "latency" in find(table, {})
     if len(times) < 2 or np.median(np.diff(times)) < (MIN_STEP_WITH_LATENCIES if has_latencies else MIN_STEP):
         return False
+    if _has_rows_by_status(table, time_column_name):
+        return False
     column = _count_column(table)
     return _can_be_history(path, column) if column else not has_latencies
+
+
+def _has_rows_by_status(table: Table, time_name: str) -> bool:
+    """Return whether rows of the same time differ in a numeric status. Equal counts would pass for repeated rows."""
+    status_name = find(table, {}).get("ok")
+    statuses = table.examples(status_name) if status_name else []
+    times = table.examples(time_name)
+    return all(map(str.isdigit, statuses)) and len(set(zip(times, statuses, strict=False))) > len(set(times))
 
 
 def _table_of(file: File) -> Table:

@@ -25,7 +25,7 @@ from ....measured.runs import runs_of
 from ....measured.saturation import MAX_RATIO_WITHIN_STEP
 from ....units import days
 from ....workload import Trace
-from ...cluster_model.guesses import MIN_SLOWER_REQUESTS
+from ...cluster_model.guesses import MIN_SLOWER_REQUESTS, USUAL_DAILY_PEAK
 from ...cluster_model.state.state import Model, p99_seconds
 from ...file import PlanTables
 from ...file.inputs.defaults import fill_in
@@ -111,11 +111,8 @@ class FittedNode(Shown):
     trace: Trace | None = None
 
     def __post_init__(self) -> None:
-        measured = self.load.measured
-        if not measured.ok.any():
+        if not self.load.measured.ok.any():
             raise InputError(f"the test shows no capacity ({self.load.counted}): fix the errors, and run it again")
-        if measured.step >= days and not measured._runs and not self.load._has_latency.any():
-            raise InputError("the rows are averages of a day or more, which hide the peak: export hourly rows")
 
     @cached_property
     def scaling(self) -> USLFit | None:
@@ -214,10 +211,12 @@ class FittedNode(Shown):
         raised = f", times {excess:.3g} because a peak can be at most {MAX_LOAD_MULTIPLE:,}" if excess > 1 else ""
         yield FittedValue("workload.rate", load.rate.times(excess), f"mean requests per second{raised}")
         period = f", in the busiest {format_time(load._spike_seconds)}" if load.peak and load._spike_seconds else ""
-        if load.measured.step >= days and not load.measured._runs:
+        hides_daily_peak = load.measured.step >= days and not load.measured._runs
+        if hides_daily_peak:
             period = " of whole days; the busiest hour is higher, so raise it if you replace the lower bound"
         peak = _exact(MAX_LOAD_MULTIPLE) if excess > 1 else peak
-        yield FittedValue("workload.peak", peak, f"peak-to-mean ratio{period}", MULTIPLE.plain[1])
+        if not hides_daily_peak or peak.value > USUAL_DAILY_PEAK:  # a plan without a peak must pass at the usual one
+            yield FittedValue("workload.peak", peak, f"peak-to-mean ratio{period}", MULTIPLE.plain[1])
         if load.read_fraction is not None:
             yield FittedValue("workload.read_fraction", load.read_fraction, "from the request labels", most=1.0)
         if self.trace is not None:
