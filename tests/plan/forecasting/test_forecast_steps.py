@@ -279,3 +279,20 @@ def test_the_command_has_the_answer_of_the_question():
     assert answer == json.loads(run("ask", "forecast", GROWING, "-o", "months=6", "-o", "on_demand=2", "--json").output)
     assert all(row["month"] in run("forecast", GROWING, "--months", 6, "--all").output for row in answer["table"][-1:])
     assert run("forecast", GROWING, "--months", 0).exit_code == 2
+
+
+def test_a_system_names_each_component_that_grows_with_its_nodes_today_added_and_in_total():
+    """Each service gets 1,200 requests/s now and under 1,800 within a year. A node serves 700 at its limit."""
+    service = {"nodes": 2, "capacity": 1_000, "latency": 0.005}
+    forecast = Plan.of(
+        workload={"growth": 0.5, "as_of": "2026-12-01", "peak": 1},
+        requests={name: {"rate": 1_200 if name != "idle" else 10, "service": name} for name in [*"abcd", "idle"]},
+        services=dict.fromkeys([*"abcd", "idle"], service),
+        targets={"utilisation": "70%"},
+    ).forecast()
+    assert all(f"1 more node for {name}" in forecast.decision for name in "abcd")
+    assert forecast.parts["steps"].to_frame()["change to"].tolist() == [
+        ", ".join(f"{count} nodes for {name}" for name in "abcd") for count in (2, 3)
+    ]
+    later = forecast.plan.replace(growth=1.0).forecast()
+    assert "4 nodes for a, 4 nodes for b, 4 nodes for c and 4 nodes for d in total" in later.decision

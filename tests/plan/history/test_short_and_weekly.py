@@ -8,6 +8,7 @@ import pandas as pd
 import pytest
 from click.testing import CliRunner
 
+import scalemodel
 from scalemodel import Plan, read_plan
 from scalemodel.cli import main
 from scalemodel.errors import InputError
@@ -58,6 +59,36 @@ def test_means_of_days_or_weeks_do_not_confirm_a_peak(history, is_confirmed):
     evaluation = plan_of(history, objects=10**6, alpha=0).evaluate()
     assert evaluation.holds
     assert bool(evaluation) == is_confirmed
+
+
+@pytest.mark.parametrize("step", ["D", "MS"])
+@pytest.mark.parametrize(("rate", "is_clear"), [(900, False), (100, True)])
+def test_totals_of_days_or_months_give_an_all_clear_only_with_room_for_a_peak(step, rate, is_clear):
+    """The limit is 1,260 requests/s."""
+    days = pd.date_range("2024-01-01", "2025-12-31")
+    totals = pd.Series(86_400 * rate * np.resize([0.98, 1.02], len(days)), days, name="requests").resample(step).sum()
+    plan = plan_of(totals.round(), objects=10**6, alpha=0)
+    answer = plan.forecast().to_dict()
+    assert not answer["steps"]
+    assert answer["confirmed"] is is_clear
+    assert answer["decision"].startswith("No order is needed") == is_clear
+    assert ("workload.history.burst" in answer["decision"]) != is_clear
+    assert scalemodel.forecast([plan]).decision.startswith("No order is needed") == is_clear
+
+
+def test_daily_totals_give_no_all_clear_if_a_peak_fits_only_today():
+    """Twice today's 500 requests/s fit the limit of 1,260, but not after a year at 60% growth."""
+    days = pd.date_range("2024-01-01", "2025-12-31")
+    rates = 500 * 1.6 ** np.linspace(-2, 0, len(days)) * np.resize([0.98, 1.02], len(days))
+    answer = plan_of(pd.Series(rates, days, name="rps"), objects=10**6, alpha=0).forecast().to_dict()
+    assert answer["confirmed"]
+    assert not answer["steps"]
+    assert "workload.history.burst" in answer["decision"]
+
+
+def test_a_peak_beside_a_history_is_pointed_to_burst():
+    with pytest.raises(InputError, match=r"history = \{ file = \.\.\., burst"):
+        plan_of(steady(92), peak=2)
 
 
 def test_a_short_history_gives_a_load_but_no_forecast():
@@ -125,8 +156,7 @@ def test_digits_that_spell_dates_are_no_seconds_in_a_load_test(fitted):
 def test_a_daily_counter_does_not_confirm_a_peak_as_a_load_test(fitted):
     values = [[1_772_445_600 + 86_400 * day, str(86_400_000 * day)] for day in range(28)]
     data = {"resultType": "matrix", "result": [{"metric": {"__name__": "hits_total"}, "values": values}]}
-    with pytest.raises(InputError, match="averages of a day or more"):
-        fitted(json.dumps({"status": "success", "data": data}))
+    assert fitted(json.dumps({"status": "success", "data": data}))["workload"] == {"rate": 1000}
 
 
 def matrix(*series):
@@ -190,6 +220,26 @@ def test_a_forecast_does_not_guess_that_groups_add_up(fitted):
 def test_the_options_of_a_load_test_choose_its_reader(fitted, options, capacity):
     tables = fitted(counts("time,requests", 30, 60), *options)
     assert tables["cluster"]["capacity"] == pytest.approx(capacity, rel=0.02)
+
+
+def test_short_daily_counts_keep_the_options_of_a_load_test_and_leave_the_peak_open(fitted):
+    tables = fitted(counts("time,endpoint,requests", 28, 86_400, ("GET /a,", "PUT /b,")), "--nodes", "4")
+    assert tables["workload"] == {"rate": 100, "read_fraction": 0.5}
+    plan = Plan.of(workload=tables["workload"], **CLUSTER).replace(capacity=50)
+    assert plan.evaluate().holds
+    assert "workload.peak" in plan.evaluate().to_dict()["keys_to_state"]
+
+
+def test_a_day_above_the_usual_peak_is_kept_beside_the_nodes(fitted):
+    rows = "".join(f"{day:%F},{86_400 * (900 if day.day == 9 else 100)}\n" for day in DAYS[:28])
+    workload = fitted(f"time,requests\n{rows}", "--nodes", "4")["workload"]
+    assert Plan.of(workload=workload, **CLUSTER).value("peak") == pytest.approx(900 / (3600 / 28), rel=0.02)
+
+
+@pytest.mark.parametrize("step", [60, 3600])
+def test_equal_counts_of_two_statuses_add_up(fitted, step):
+    tables = fitted(counts("time,status,count", 30, step, ("200,", "304,")))
+    assert tables["workload"]["rate"] == 100
 
 
 def test_a_long_history_stays_one_beside_the_nodes(fitted):

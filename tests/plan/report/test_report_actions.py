@@ -100,7 +100,7 @@ def test_the_recommendation_is_the_first_order_even_if_a_name_looks_like_a_key(s
         targets={"utilisation": "70%"},
     ).evaluate()
     first_page = summary(verdict, "")
-    assert first_page.recommendation.startswith(f"Order 1 node for {service} by ")
+    assert first_page.recommendation.startswith(f"Order 1 more node for {service} by ")
     assert first_page.finding
 
 

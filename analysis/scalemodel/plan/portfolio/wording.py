@@ -25,7 +25,10 @@ def decision(analysis: PortfolioAnalysis) -> str:
     orders = [(member, step) for member, step in analysis.steps if not isinstance(step, ScaleDown)]
     if not orders:
         names = [member.name for member in analysis.members if member.outlook.dead_end is not None]
-        return f"No change was found that helps {listed(names)}" if names else "No order is needed"
+        if names:
+            return f"No change was found that helps {listed(names)}"
+        names = [member.name for member in analysis.members if member.forecast._analysis.open_facts]
+        return f"An order may be needed for {listed(names)}" if names else "No order is needed"
     first = orders[0][0]
     step = as_orders([step for member, step in orders if member is first])[0]
     remark = " (provisional)" if first.outlook.schedule.is_provisional(step.month) else ""
