@@ -10,7 +10,6 @@ import unicodedata
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
-from operator import attrgetter
 from typing import Any
 
 import numpy as np
@@ -33,12 +32,6 @@ MAX_EVEN_STEP = 92
 
 _DAY = 86_400
 _EPOCH_ORDINAL = datetime.date(1970, 1, 1).toordinal()
-_FIELD_SECONDS: tuple[tuple[Callable[[datetime.datetime], int], int], ...] = (
-    (datetime.datetime.toordinal, _DAY),
-    (attrgetter("hour"), 3600),
-    (attrgetter("minute"), 60),
-    (attrgetter("second"), 1),
-)
 
 _MONTH_PREFIXES = (
     *("jan ene gen", "feb fev", "mar mrz mrt maa", "apr avr abr", "may mai mag mei", "jun juin giu"),
@@ -329,11 +322,9 @@ def _iso_local_seconds(texts: Sequence[str]) -> tuple[Floats, Floats]:
     offsets = np.zeros(len(texts))
     for rows in _row_steps(len(texts)):
         moments = list(map(datetime.datetime.fromisoformat, texts[rows]))
-        times[rows] = sum(seconds * np.fromiter(map(field, moments), np.int64) for field, seconds in _FIELD_SECONDS)
-        if any(map(attrgetter("tzinfo"), moments)):
-            shifts = list(map(datetime.datetime.utcoffset, moments))
-            seconds_by_shift = {shift: shift.total_seconds() if shift else 0.0 for shift in set(shifts)}
-            offsets[rows] = np.fromiter(map(seconds_by_shift.get, shifts), float)
+        times[rows] = [_DAY * time.toordinal() + 3600 * time.hour + 60 * time.minute + time.second for time in moments]
+        if any(time.tzinfo for time in moments):
+            offsets[rows] = [(time.utcoffset() or datetime.timedelta()).total_seconds() for time in moments]
     return times - _DAY * _EPOCH_ORDINAL, offsets
 
 

@@ -50,8 +50,8 @@ def test_many_series_are_added_in_two_passes_over_the_rows(tmp_path, monkeypatch
     content = "\n".join([f"Time,{header}", *lines]).encode()
     all_series = readers.series_in(content)
     passes = []
-    rows_of = readers._blocks
-    monkeypatch.setattr(readers, "_blocks", lambda *arguments: passes.append(arguments) or rows_of(*arguments))
+    rows_of = readers._rows
+    monkeypatch.setattr(readers, "_rows", lambda *arguments: passes.append(arguments) or rows_of(*arguments))
     columns = [list(values) for _, _, values, _ in (series.read() for series in all_series)]
     assert sorted(columns) == sorted(values.T.tolist())
     assert len(passes) == 2

@@ -6,9 +6,10 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
-from itertools import batched, takewhile
+from itertools import takewhile
 from operator import itemgetter
 from pathlib import Path
+from typing import Any
 
 from ..._base.check import quoted
 from ..._base.progress import Stage
@@ -22,13 +23,10 @@ from ..quantity import readings, split
 from .months import is_time, parse_times
 from .replies import UNKNOWN_JSON_MESSAGE, series_of_reply
 from .series import NO_SAMPLES, Samples, Series
-from .table_cells import Columns, SeriesCells, rows_of
+from .table_cells import SeriesCells
 
 MAX_BYTES = 128 * 2**20
 """The maximum size of a history after decompression: about 4 million rows."""
-
-ROWS_PER_BLOCK = 256
-"""Rows that are checked together. Many more would survive a pass of the garbage collector, and so be slower."""
 
 TIME_COLUMNS = ("time", "timestamp", "date", "datetime", "day", "week", "month", "ts", "ds", "period")
 
@@ -78,11 +76,8 @@ def _series_of_table(table: Table, size: int, date_order: str | None, *, of_size
         (name for name in table.names if name != time_name and _is_time_of_day_column(examples[name])), None
     )
 
-    def blocks(*names: str) -> Iterator[Columns]:
-        return _blocks(table, size, time_name, names)
-
-    def rows(*names: str) -> Iterator[tuple[str, ...]]:
-        return rows_of(blocks(*names))
+    def rows(*names: str) -> Iterator[Any]:
+        return _rows(table, size, time_name, names)
 
     numeric_columns = [
         name
@@ -95,14 +90,14 @@ def _series_of_table(table: Table, size: int, date_order: str | None, *, of_size
         label_columns = _distinguishing_columns(label_columns, rows(clock_column or time_name, *label_columns))
 
     groups = list(dict.fromkeys(row[1:] for row in rows(*label_columns))) if label_columns else []
-    series_cells = SeriesCells(blocks, numeric_columns, clock_column or time_name, label_columns if groups[1:] else ())
+    series_cells = SeriesCells(rows, numeric_columns, clock_column or time_name, label_columns if groups[1:] else ())
 
     def read(name: str, group: tuple[str, ...]) -> Samples:
-        times: list[str] = []
-        texts: list[str] = []
-        for dates, clocks, cells_of_block in series_cells.of(name, group):
-            times += map("{} {}".format, dates, clocks, strict=True) if clock_column else map(str.strip, dates)
-            texts += cells_of_block
+        times = []
+        texts = []
+        for date, clock, text in series_cells.of(name, group):
+            times.append(f"{date} {clock}" if clock_column else date.strip())
+            texts.append(text)
         if not times:
             return NO_SAMPLES
         cells = parse_cells(table, name, _without_placeholders(texts), of_sizes=of_sizes)
@@ -140,42 +135,30 @@ def _distinguishing_columns(label_columns: Sequence[str], rows: Iterator[tuple[s
     ]
 
 
-def _blocks(table: Table, size: int, time_name: str, names: Sequence[str]) -> Iterator[Columns]:
-    """Yield the times and some columns in blocks, without subtotals. Rows without a time may only end the table."""
-    pickers = {name: itemgetter(table.names.index(name)) for name in (time_name, *names)}
-    pick_time = pickers[time_name]
-    untimed_rows: list[list[str]] = []
-
-    def is_timed(row: list[str]) -> bool:
-        stamp = pick_time(row)
-        if not stamp[:1].isdigit():
-            label = next(filter(None, map(str.strip, row)), "")
-            if stamp == time_name or is_remark(label) or TOTAL.fullmatch(stamp.strip()):
-                return False
-            if is_empty(stamp):
-                if not TOTAL.fullmatch(label) and any(_is_number(pick(row)) for pick in pickers.values()):
-                    untimed_rows.append(row)
-                return False
-        if untimed_rows:
-            raise InputError(f"the row {quoted(','.join(untimed_rows[0]))} has no time: add it, or remove the row")
-        return True
-
+def _rows(table: Table, size: int, time_name: str, names: Sequence[str]) -> Iterator[Any]:
+    """Yield the time and some fields of each row, without subtotals. Rows without a time may only end the table."""
     width = len(table.names)
+    time_index = table.names.index(time_name)
+    pick_cells = itemgetter(time_index, *map(table.names.index, names))
+    untimed_row: list[str] = []
     with Stage("Reading the history", size / 1e6, "MB") as stage:
-        for block in batched(table.records(lambda length: stage.advance(length / 1e6)), ROWS_PER_BLOCK, strict=False):
-            rows = block if set(map(len, block)) == {width} else [_padded(row, width) for row in block]
-            stamps = list(map(pick_time, rows))
-            start_with_digits = min(stamps) >= "0" and max(stamps)[0] <= "9"
-            if untimed_rows or not start_with_digits:
-                rows = list(filter(is_timed, rows))
-            columns = {name: list(map(pick, rows)) for name, pick in pickers.items()}
-            yield [columns[name] for name in (time_name, *names)]
-
-
-def _padded(row: list[str], width: int) -> list[str]:
-    if any(row[width:]):
-        raise InputError(f"a row has {len(row)} fields instead of {width}: {quoted(','.join(row))}")
-    return row + [""] * (width - len(row))
+        for row in table.records(lambda length: stage.advance(length / 1e6)):
+            if len(row) != width:
+                if any(row[width:]):
+                    raise InputError(f"a row has {len(row)} fields instead of {width}: {quoted(','.join(row))}")
+                row += [""] * (width - len(row))
+            stamp = row[time_index]
+            if not stamp[:1].isdigit():
+                label = next(filter(None, map(str.strip, row)), "")
+                if stamp == time_name or is_remark(label) or TOTAL.fullmatch(stamp.strip()):
+                    continue
+                if is_empty(stamp):
+                    is_data = not TOTAL.fullmatch(label) and any(map(_is_number, pick_cells(row)))
+                    untimed_row = untimed_row or (row if is_data else [])
+                    continue
+            if untimed_row:
+                raise InputError(f"the row {quoted(','.join(untimed_row))} has no time: add it, or remove the row")
+            yield pick_cells(row)
 
 
 def _are_mostly_numbers(texts: Sequence[str]) -> bool:

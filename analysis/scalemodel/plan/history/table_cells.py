@@ -4,18 +4,12 @@ import json
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
-from itertools import chain, compress
+from itertools import chain
 
 ROWS_PER_PACK = 256
 
 Group = tuple[str, ...]
 Row = tuple[str, ...]
-Columns = list[list[str]]
-
-
-def rows_of(blocks: Iterator[Columns]) -> Iterator[Row]:
-    """Yield the rows of some blocks."""
-    return chain.from_iterable(zip(*columns, strict=True) for columns in blocks)
 
 
 class SeriesCells:
@@ -23,8 +17,8 @@ class SeriesCells:
 
     Parameters
     ----------
-    blocks : function
-        Given the names of some columns, yields the dates and these columns in blocks.
+    rows : function
+        Given the names of some columns, yields the date of each row and its cells in these columns.
     columns : sequence of str
         The columns with values.
     clock_column : str
@@ -35,25 +29,26 @@ class SeriesCells:
 
     def __init__(
         self,
-        blocks: Callable[..., Iterator[Columns]],
+        rows: Callable[..., Iterator[Row]],
         columns: Sequence[str],
         clock_column: str,
         label_columns: Sequence[str],
     ) -> None:
-        self._blocks = blocks
+        self._rows = rows
         self._columns = list(columns)
         self._clock_column = clock_column
         self._label_columns = label_columns
         self._has_read = False
 
-    def of(self, column: str, group: Group) -> Iterator[Columns]:
-        """Yield the dates, the times of day and the cells of a group, in blocks."""
+    def of(self, column: str, group: Group) -> Iterator[Row]:
+        """Yield the date, the time of day and the cell of each row of a group."""
         if not self._has_read:
             self._has_read = True
-            blocks = self._blocks(self._clock_column, column, *self._label_columns)
-            return (_of_group(block, group) for block in blocks) if group else blocks
+            rows = self._rows(self._clock_column, column, *self._label_columns)
+            return (row[:3] for row in rows if row[3:] == group) if group else rows
+        packs = self._packs[group]
         indices = 0, 1, 2 + self._columns.index(column)
-        return ([json.loads(pack[index]) for index in indices] for pack in self._packs[group])
+        return chain.from_iterable(zip(*(json.loads(pack[index]) for index in indices), strict=True) for pack in packs)
 
     @cached_property
     def _packs(self) -> dict[Group, list[list[str]]]:
@@ -65,7 +60,7 @@ class SeriesCells:
         def pack(group: Group) -> None:
             packs[group].append(list(map(json.dumps, zip(*waiting_rows.pop(group), strict=True))))
 
-        for row in rows_of(self._blocks(self._clock_column, *self._columns, *self._label_columns)):
+        for row in self._rows(self._clock_column, *self._columns, *self._label_columns):
             group = row[width:]
             waiting_rows[group].append(row[:width])
             if len(waiting_rows[group]) == ROWS_PER_PACK:
@@ -73,9 +68,3 @@ class SeriesCells:
         for group in list(waiting_rows):
             pack(group)
         return packs
-
-
-def _of_group(block: Columns, group: Group) -> Columns:
-    """Return the first three columns, in the rows whose other cells name a group."""
-    is_member = [labels == group for labels in zip(*block[3:], strict=True)]
-    return [list(compress(cells, is_member)) for cells in block[:3]]
