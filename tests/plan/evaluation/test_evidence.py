@@ -87,7 +87,7 @@ def test_a_history_of_the_data_is_not_confirmed_until_its_copies_are_known():
 
 
 @pytest.mark.parametrize(("last_day", "backup", "confirmed"), [(1.5, 0, False), (1.2, 0, True), (1, 0.4, True)])
-def test_a_rise_of_the_last_day_beyond_the_target_fails(last_day, backup, confirmed):
+def test_a_rise_of_the_last_day_beyond_the_target_is_not_confirmed(last_day, backup, confirmed):
     times = pd.date_range("2026-01-05", periods=7 * 288, freq="5min")
     rate = pd.Series(10_000 * (1 - 0.5 * np.cos(2 * np.pi * (times.hour + times.minute / 60) / 24)), times)
     cpu = 0.55 * rate / 15_000 * np.where(times >= times[-288], last_day, 1) + backup * (times.hour == 1)
@@ -98,8 +98,7 @@ def test_a_rise_of_the_last_day_beyond_the_target_fails(last_day, backup, confir
         observed={"rate": rate, "nodes": 3, "machine": "r6i.2xlarge", "cpu": cpu},
         targets={"utilisation": 0.7},
     )
-    assert plan.value("observed.cpu") == pytest.approx(0.55 * last_day, rel=0.03)
-    assert (plan.evaluate().holds, plan.evaluate().confirmed) == (confirmed, confirmed)
+    assert (plan.evaluate().holds, plan.evaluate().confirmed) == (True, confirmed)
 
 
 def test_timeouts_fail_a_plan_unless_its_availability_has_a_target():

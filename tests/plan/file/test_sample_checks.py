@@ -120,23 +120,16 @@ def test_another_design_is_warned_of_samples_that_only_it_cannot_take():
     )
 
 
-def test_a_last_day_that_is_dearer_throughout_gives_the_reading():
-    cpu = CPU * np.where(DAYS > -1, 1.3, 1)
-    p99 = 0.002 / (1 - cpu)
-    plan = cluster(cpu, read_p99=p99, targets={"utilisation": "80%", "tolerate": "zone", "read_p99": "1 s"})
-    assert at_peak(plan) == pytest.approx(1.3 * at_peak(cluster()), rel=0.01)
-    assert at_peak(plan, "read_p99") == pytest.approx(p99.max(), rel=0.05)
-    assert not plan.evaluate().holds
-
-
-def test_one_dear_evening_does_not_give_the_reading():
-    plan = cluster(CPU * np.where((DAYS > -1) & (HOURS.hour > 16), 1.3, 1))
+def test_an_incident_of_the_last_day_is_warned_of_and_does_not_give_the_reading():
+    plan = cluster(CPU * np.where((DAYS > -0.9) & (DAYS < -0.1), 1.6, 1))
     assert at_peak(plan) == pytest.approx(at_peak(cluster()), rel=0.01)
+    assert "higher in the last 24 hours" in warnings_of(plan)
 
 
-def test_a_dearer_quiet_last_day_stops_a_pass_until_a_reading_is_stated():
-    """Without a zone, a reading of 47% gives 71%, and 30% more gives 92%. The quiet day may have other requests."""
-    rate = USERS * np.where(DAYS > -1, 0.6, 1)
+@pytest.mark.parametrize("last_rate", [1, 0.6])
+def test_a_dearer_last_day_stops_a_pass_until_a_reading_is_stated(last_rate):
+    """Without a zone, a reading of 47% gives 71%, and 30% more gives 92%."""
+    rate = USERS * np.where(DAYS > -1, last_rate, 1)
     cpu = (0.04 + rate * 13.6e-6) * np.where(DAYS > -1, 1.3, 1)
     plan = cluster(cpu, rate, targets={"utilisation": "80%", "tolerate": "zone"})
     assert plan.evaluate().holds

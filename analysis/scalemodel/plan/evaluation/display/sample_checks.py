@@ -168,7 +168,7 @@ class SampleCheck:
 
     @property
     def rise_text(self) -> str:
-        """Describe a `rise` that the reading does not follow, because the last day had no such peak."""
+        """Say by how much the last day exceeds the day of the reading."""
         day = self.week.used(self.key).index[-1]
         return (
             f"at equal rates, the {self.name} was {self.rise:.0%} higher in the last 24 hours than on "
@@ -213,7 +213,7 @@ def sample_warnings(checks: Sequence[SampleCheck]) -> list[str]:
         )
     rises = [f"Warning: {check.rise_text}" for check in checks if check.rise]
     if rises:
-        rises[-1] += " If that will last, export again after the next peak."
+        rises[-1] += " If that will last, pass only the samples since the change."
     return excesses + rises
 
 
