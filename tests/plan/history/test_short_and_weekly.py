@@ -242,6 +242,11 @@ def test_equal_counts_of_two_statuses_add_up(fitted, step):
     assert tables["workload"]["rate"] == 100
 
 
+def test_counts_of_successes_by_region_are_no_statuses(fitted):
+    rows = "".join(f"{day:%F},eu,8640000,8630000\n{day:%F},us,4320000,4310000\n" for day in DAYS)
+    assert "history" in fitted(f"date,region,requests,success\n{rows}", "-o", "sum=true")["workload"]
+
+
 def test_a_long_history_stays_one_beside_the_nodes(fitted):
     assert "history" in fitted(counts("time,requests", 84, 86_400), "--nodes", "4")["workload"]
 

@@ -89,7 +89,7 @@ def is_history(path: Path) -> bool:
 
 def _has_rows_by_status(table: Table, time_name: str) -> bool:
     """Return whether rows of the same time differ in a numeric status. Equal counts would pass for repeated rows."""
-    status_name = find(table, {}).get("ok")
+    status_name = table.find("status", "status_code", "code")
     statuses = table.examples(status_name) if status_name else []
     times = table.examples(time_name)
     return all(map(str.isdigit, statuses)) and len(set(zip(times, statuses, strict=False))) > len(set(times))
