@@ -145,10 +145,8 @@ def test_equal_lines_keep_their_times_but_not_a_version(log, trailer, seconds):
     assert log([trailer] * 5).low.tolist() == [seconds] * 5
 
 
-def test_the_age_of_a_connection_beside_the_latency_is_refused(log):
+def test_a_named_latency_is_read_beside_the_age_of_a_connection(log):
     times = usual_times(50)
-    with pytest.raises(InputError, match=r"rt=\$request_time"):
-        log([f"{31.45 + index:.3f} {time:.3f}" for index, time in enumerate(times)])
     assert log([f"{31.45 + index:.3f} rt={time:.3f}" for index, time in enumerate(times)]).low == pytest.approx(times)
 
 
@@ -168,11 +166,11 @@ def test_cache_hits_keep_their_time_beside_connections_of_0_seconds(log, hit):
     assert log([hit, hit, "0.034 0.000", hit, "0.051 0.000"]).low == pytest.approx([0, 0, 0.034, 0, 0.051])
 
 
-@pytest.mark.parametrize("connect_times", [[0.001], [0.0, 0.001, 0.002], [0.0, 0.004], [0.021, 0.022, 0.024]])
-def test_slow_requests_keep_their_time_beside_a_connect_time(log, connect_times):
+@pytest.mark.parametrize("short_times", [[0.001], [0.0, 0.001, 0.002], [0.001, 0.02], [0.009, 0.021, 0.034]])
+def test_slow_requests_keep_their_time_beside_that_of_a_connect_or_a_header(log, short_times):
     times = (175 * usual_times(50)).round(3)
-    pairs = zip(times, np.resize(connect_times, 50), strict=True)
-    assert log([f"{time:.3f} {connect_time:.3f}" for time, connect_time in pairs]).low == pytest.approx(times)
+    pairs = zip(times, np.resize(short_times, 50), strict=True)
+    assert log([f"{time:.3f} {short_time:.3f}" for time, short_time in pairs]).low == pytest.approx(times)
 
 
 def test_times_that_every_line_of_a_fast_server_has_are_kept(log):

@@ -11,7 +11,6 @@ lazy import pyarrow.compute as pc
 
 from .._base.arrays import Floats, Ints
 from .._base.check import NeedsOption, quoted
-from ..errors import InputError
 from .tables import unit_of
 
 _DURATION = r"(?P<minutes>(?:\d+h)?\d+m)?(?P<value>\d+(?:\.\d+)?)(?: ?(?P<unit>(?:[mnuµμ]|\\x..)?s\b))?"
@@ -29,12 +28,6 @@ _QUOTED = r'"([\d., :-]*)"|"(?:[^"\\]|\\.)*"'
 
 MIN_EPOCH_SECONDS = 1e9
 
-MAX_RATIO_TO_NEXT_TIME = 100
-"""A time of over a second that is this many times the next is probably no latency, but such as $connection_time."""
-
-MAX_CONNECT_SPREAD = 0.005
-"""A connect time is a round trip, so its quartiles are at most these seconds apart. This is an assumption."""
-
 LatencyReader = Callable[[Any], Floats]
 """Returns the seconds of each line, given its text after the size; NaN where there are none."""
 
@@ -47,7 +40,6 @@ def latency_reader(examples: list[str], unit: float | str | None) -> LatencyRead
     has_stated_unit = any(match["unit"] or (unit is not None and "." not in match["value"]) for match in trailing)
     constants = _constants(examples)
     if not has_stated_unit and _has_inner_times(examples, constants):
-        _check_longest_times(examples, constants)
         return partial(_longest_time, 1.0 if unit is None else unit_of(unit), constants)
     if trailing and (has_stated_unit or unit is not None or not _are_other_numbers(trailing, len(examples))):
         return partial(_matched_seconds, _TRAILING, _bare_unit(trailing, unit))
@@ -84,19 +76,6 @@ def _has_inner_times(examples: list[str], constants: list[str]) -> bool:
     """Return whether most lines have one of nginx's times before their end."""
     without_last_number = [text.rstrip().rstrip("0123456789.") for text in examples]
     return 2 * sum(map(bool, _times_by_line(without_last_number, constants))) > len(examples)
-
-
-def _check_longest_times(examples: list[str], constants: list[str]) -> None:
-    pairs = [sorted(map(float, times))[-2:] for times in _times_by_line(examples, constants) if len(times) > 1]
-    if 2 * len(pairs) <= len(examples):
-        return
-    next_time, longest = np.median(pairs, axis=0)
-    next_time_spread = np.ptp(np.percentile(pairs, (25, 75), axis=0)[:, 0])
-    if longest > max(1, MAX_RATIO_TO_NEXT_TIME * next_time) and next_time_spread > MAX_CONNECT_SPREAD:
-        raise InputError(
-            f"its latency is ambiguous, because its lines have times of about {longest:.3f} s and {next_time:.3f} s: "
-            "name the latency, as in rt=$request_time"
-        )
 
 
 def _are_other_numbers(matches: list[re.Match[str]], line_count: int) -> bool:
