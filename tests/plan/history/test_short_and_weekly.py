@@ -86,6 +86,16 @@ def test_daily_totals_give_no_all_clear_if_a_peak_fits_only_today():
     assert "workload.history.burst" in answer["decision"]
 
 
+@pytest.mark.parametrize(("rate", "months"), [(500, 3), (500, 12), (300, 12), (300, 24)])
+def test_an_all_clear_without_a_peak_covers_the_months_of_the_forecast(rate, months):
+    """The plan could also shrink, which must not hide that its own size may run out."""
+    workload = {"rate": rate, "growth": 0.6, "objects": 10**6, "alpha": 0}
+    plan = Plan.of(workload=workload, targets={"utilisation": 0.7}, **CLUSTER)
+    needs_order = bool(plan.replace(peak=2).forecast(months=months).to_dict()["steps"])
+    assert needs_order == (2 * rate * 1.6 ** (months / 12) > 1260)
+    assert plan.forecast(months=months).decision.startswith("An order may be" if needs_order else "No order is")
+
+
 def test_a_peak_beside_a_history_is_pointed_to_burst():
     with pytest.raises(InputError, match=r"history = \{ file = \.\.\., burst"):
         plan_of(steady(92), peak=2)
