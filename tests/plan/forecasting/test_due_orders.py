@@ -38,7 +38,10 @@ def system(growth, lead_months, capacities):
 def ordered_now(text):
     """Return the nodes by component that the first order of a text has, if it is for now."""
     order = re.search(r"Order ([^.:]*) now", " ".join(text.split()))
-    return {name: int(count) for count, name in re.findall(r"(\d+) nodes?(?: for (\w+))?", order[1] if order else "")}
+    return {
+        name: int(count)
+        for count, name in re.findall(r"(\d+) (?:more )?nodes?(?: for (\w+))?", order[1] if order else "")
+    }
 
 
 def test_three_steps_that_are_due_are_one_order():
