@@ -114,7 +114,7 @@ def test_plan_of_shows_every_table_of_a_file():
     from scalemodel.plan.file.tables.cluster_tables import PlanTables
     from scalemodel.plan.file.tables.system_tables import SystemTables
 
-    *keywords, _ = inspect.signature(sm.Plan.of).parameters
+    keywords = inspect.signature(sm.Plan.of).parameters
     assert set(keywords) == {*PlanTables.model_fields, *SystemTables.model_fields}
     assert "title: str = ..., " in str(inspect.signature(sm.Plan.of))
 

@@ -147,7 +147,7 @@ def test_every_format_gives_the_same_balance(tmp_path, keys):
     assert (expected["keys"], expected["requests"]) == (300, 1000)
     for name in ("k.csv", "k.csv.gz", "k.parquet", "k.npz"):
         assert balance_of(tmp_path / name) == expected, name
-        assert balance_of(tmp_path / name, "--column", "key") == expected, name
+        assert balance_of(tmp_path / name, "--key", "key") == expected, name
     assert balance_of("-", input=keys.read_bytes()) == expected
     assert balance_of("-", input=keys.read_bytes().replace(b"\n", b"\r\n")) == expected
 
@@ -257,7 +257,7 @@ def test_pickles_are_refused(tmp_path):
         (["--nodes", 3, "--replicas", 0], "number of replicas must be an integer of 1 or more (got 0)"),
         (["--nodes", 3, "--seeds", 0], "seeds"),
         (["--nodes", "many"], "not a valid integer"),
-        (["--nodes", 3, "--column", "id"], "has no named columns; omit 'id'"),
+        (["--nodes", 3, "--key", "id"], "has no named columns; omit 'id'"),
         (["--nodes", 3, "--scheme", "rings"], "did you mean 'ring'?"),
         (["--nodes", 3, "--scheme", "jump", "--vnodes", 5], "has no option 'vnodes'"),
     ],
@@ -295,7 +295,7 @@ def test_a_missing_file_and_a_missing_column_are_named(tmp_path, keys):
     assert "nowhere.npz" in refusal("balance", "--nodes", 3, "--keys", tmp_path / "nowhere.npz")
     assert "nowhere.toml" in refusal("evaluate", tmp_path / "nowhere.toml")
     np.savez(tmp_path / "k.npz", object_id=np.arange(3))
-    sentence = refusal("balance", "--nodes", 3, "--keys", tmp_path / "k.npz", "--column", "objct_id")
+    sentence = refusal("balance", "--nodes", 3, "--keys", tmp_path / "k.npz", "--key", "objct_id")
     assert "did you mean 'object_id'?" in sentence
 
 

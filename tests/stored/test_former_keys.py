@@ -87,7 +87,7 @@ def test_messages_use_the_documented_names(tmp_path):
         read(tmp_path, START + NEWER.replace('"20 ms"', "20"))
 
 
-def test_python_takes_both_names():
+def test_the_tables_of_a_stored_plan_keep_their_former_names():
     tables = {"workload": {"rate": 1000}, "cluster": {"nodes": 3, "zones": 3, "capacity": 15_000}}
     old, new = (
         Plan.of(**tables, **more) for more in ({"promises": {"survive": "zone"}}, {"targets": {"tolerate": "zone"}})

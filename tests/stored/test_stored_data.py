@@ -123,6 +123,14 @@ def test_routing_and_the_fields_of_a_log_are_read_as_they_were_meant(release):
     assert read_plan("fields.toml").workload.popularity.n == len(pd.read_csv("fields.csv").groupby(["host", "path"]))
 
 
+@releases_with("statuses.toml")
+def test_statuses_a_lower_bound_and_a_standby_region_are_read_as_they_were_meant(release):
+    plan = read_plan("statuses.toml")
+    assert plan.value("workload.trace")["status"] == "code"
+    assert plan.value("cluster.capacity_is_lower_bound")
+    assert read_plan("standby_region.toml").value("workload.regions") == {"us-east-1": 1, "us-west-2": 0}
+
+
 @releases_with("topics.toml")
 def test_topics_and_the_size_of_a_cache_are_read_as_they_were_meant(release):
     plan = read_plan("topics.toml")
