@@ -1,7 +1,7 @@
 """CPU time and memory of whole jobs of the core models, each in a new process."""
 
 from harness.commands import Job, measure_python, option_parser, parse_options, publish
-from harness.page import Table
+from harness.page import README, Table
 from harness.results import read_results
 from races.replication import quorum_studies
 from workloads import trace_files
@@ -41,7 +41,7 @@ def main() -> None:
     for job in TRACE_JOBS:
         if (job.command, job.input) in options.rows:
             table.add(f"`{job.command}`, {job.input} file", job.measure(REQUESTS, options.timeout, RUNS), "")
-    publish(table, "jobs", options)
+    publish(table, "jobs", options, README)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The generated sections of `results.md`, of `docs/accuracy.md` and of the pages in `docs/models/`.
+"""The generated sections of `results.md` and of `docs/accuracy.md`.
 
 `python -m lab.page` rewrites them from the recorded results. `./dev measure` does the same after its experiments.
 """
@@ -19,7 +19,7 @@ from .stores.behaviour import QUESTIONS
 ROOT = Path(__file__).parents[2]
 RESULTS_PAGE = Path(__file__).with_name("results.md")
 ACCURACY_PAGE = ROOT / "docs" / "accuracy.md"
-PAGES = (RESULTS_PAGE, ACCURACY_PAGE, *sorted((ROOT / "docs" / "models").glob("*.md")))
+PAGES = (RESULTS_PAGE, ACCURACY_PAGE)
 RESULTS = ROOT / "data" / "measured"
 
 HEADING = "## Stores and a small system\n"

@@ -80,7 +80,7 @@ def test_the_ttl_explains_most_of_the_error_of_expiring_caches():
 
 def test_the_manual_has_the_recorded_hit_ratios_of_redis():
     rows = pd.read_csv(HERE.parents[1] / "data" / "measured" / "resized_cache.csv")
-    page = (HERE.parents[1] / "docs" / "models" / "caches.md").read_text(encoding="utf-8")
+    page = (HERE.parents[1] / "analysis" / "lab" / "results.md").read_text(encoding="utf-8")
     assert len(rows) == 6
     for row in rows.itertuples():
         assert f"| {row.measured:.1f}% ({row.predicted:.1f}%) |" in page

@@ -82,7 +82,7 @@ def test_its_count_of_lost_races_is_the_recorded_one():
     ("claim", "page", "measurement"),
     [
         ("by a factor of 3", "accuracy.md", "uncertain by a factor of 3"),
-        ("72 percentage points too low", "models/caches.md", "72 percentage points too low"),
+        ("72 percentage points too low", "accuracy.md", "72 percentage points too low"),
         ("median factor of 1.4", "accuracy.md", "median factor 1.40, and 8.1 at worst"),
         ("8.1 at worst", "accuracy.md", "median factor 1.40, and 8.1 at worst"),
         ("17 of 60 predictions", "accuracy.md", "17 of 60 predictions"),

@@ -68,7 +68,7 @@ class WritePrice(NamedTuple):
 class ServiceTerms(NamedTuple):
     """What a managed product promises and includes, from its provider's SLA and pricing page.
 
-    `docs/reference/resources.md` says which figures are not verified.
+    `data/ATTRIBUTION.md` says which figures are not verified.
 
     Attributes
     ----------

@@ -145,7 +145,11 @@ def count_kinds(kinds: Kinds) -> Ints:
 
 
 def is_http_log(kind_counts: Ints) -> bool:
-    """Return whether a log is one of HTTP. A key-value cache has GET, PUT and DELETE too, but no paths as keys."""
+    """Return whether a log is one of HTTP. A key-value cache has GET, PUT and DELETE too, but no paths as keys.
+
+    Without a status, most operations must be methods. Then paths suffice, unless commands outnumber the HEADs, POSTs
+    and PATCHes. Other keys need more of those than commands, or mostly CONNECTs beside the reads, as a proxy has.
+    """
 
     def count_of(bits: int) -> int:
         return int(kind_counts[np.arange(KIND_COUNT) & bits > 0].sum())

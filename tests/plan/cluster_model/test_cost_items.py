@@ -1,4 +1,4 @@
-"""Each item of a cluster's cost, from the prices in docs/reference/resources.md."""
+"""Each item of a cluster's cost, from the prices in docs/reference/resources.md and data/ATTRIBUTION.md."""
 
 from dataclasses import replace
 

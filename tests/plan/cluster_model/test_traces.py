@@ -105,7 +105,7 @@ def test_the_manual_has_the_error_of_the_formula_on_real_traces(real_trace):
     law, ratios = Zipf(trace.objects, trace.describe().zipf_alpha), []
     for size in (round(share * trace.objects) for share in (0.001, 0.01, 0.1)):
         ratios += [simulate(trace, "lru", size).hit_ratio, che(law, size).hit_ratio]
-    page = (ROOT / "docs" / "models" / "caches.md").read_text(encoding="utf-8")
+    page = (ROOT / "tests" / "comparisons.md").read_text(encoding="utf-8")
     row = next(line for line in page.splitlines() if line.startswith(f"| `{real_trace.stem}`"))
     assert [int(percent) / 100 for percent in re.findall(r"(\d+)%", row)] == pytest.approx(ratios, abs=0.0051)
 
