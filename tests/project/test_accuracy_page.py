@@ -17,10 +17,14 @@ def numbers(text):
     return set(re.findall(r"\d+(?:[.,]\d+)*", text))
 
 
+def anchor_of(section):
+    return section.partition("\n")[0].lower().replace("'", "").replace(" ", "-")
+
+
 @pytest.mark.parametrize(("prediction", "name", "anchor", "error"), LINKED_ROWS, ids=[row[0] for row in LINKED_ROWS])
 def test_the_figures_of_a_row_are_in_its_full_table(prediction, name, anchor, error):
     sections = re.split(r"^#+ ", (ROOT / "docs" / name).read_text(encoding="utf-8"), flags=re.MULTILINE)
-    (table,) = (section for section in sections if section.partition("\n")[0].lower().replace(" ", "-") == anchor)
+    (table,) = (section for section in sections if anchor_of(section) == anchor)
     assert numbers(error)
     assert numbers(error) - numbers(table) == set()
 

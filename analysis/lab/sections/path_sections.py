@@ -17,7 +17,7 @@ replay in bytes of the server's default access log.
 
 Mixed traffic adds a second site with the same paths, POSTs (4%), responses with `no-store` (8%) and missing pages (3%).
 **A log overrates such traffic**, because it does not show `no-store`, and nginx's log does not name the site.
-[Filter the log](../../docs/guides/caches.md#leave-out-what-the-cache-does-not-store) before you size a cache from it."""
+[Filter the log](../../docs/guides/caches.md#leave-out-what-the-cache-does-not-store) before you size a cache."""
 
 BALANCERS = """\
 ## Load balancers
