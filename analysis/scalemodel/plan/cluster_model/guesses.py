@@ -177,7 +177,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         label="a basic volume",
         key="cluster.iops",
         default="what a volume includes without surcharge",
-        range="up to the most that the machine allows; down to the observation, if that exceeds the default",
+        range="up to the most that the machine allows; down to the reading, if that exceeds the default",
         measure="Copy cluster.iops and cluster.disk_bandwidth from the settings of the volume.",
         premise="a volume with {}",
         is_plural=True,
@@ -351,7 +351,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the samples above the reading",
         label="the reading of the samples",
         key="observed.cpu",
-        default="the observation at the highest rates, although other samples under load are higher",
+        default="the reading at the highest rates, although other samples under load are higher",
         range="up to what those samples reached on two days, or throughout the last day",
         measure="Pass the Series without the hours of a batch job, or only since a lasting change, or state the "
         "reading as a number.",
