@@ -35,10 +35,7 @@ def _readers_table() -> str:
 PARTS = {
     "cluster": cluster.cluster_tables,
     "readers": _readers_table,
-    "aliases": cluster.alias_table,
-    "schemes": schemes.scheme_table,
     "scheme-options": schemes.option_table,
-    "other-scheme-options": schemes.other_option_table,
     "latency": distributions.latency_table,
     "uncertain": distributions.uncertain_table,
     "system": system.settings_table,

@@ -13,6 +13,7 @@ import write_commands
 import write_guesses
 import write_keys
 import write_policies
+import write_schemes
 from jsonschema import Draft202012Validator
 from paths import ROOT
 from website.api import NAME, TASK, with_source_links
@@ -80,7 +81,9 @@ def test_every_page_that_a_source_file_names_exists():
 
 
 @pytest.mark.parametrize(
-    "writer", [write_commands, write_guesses, write_keys, write_policies], ids=lambda writer: writer.PAGE.stem
+    "writer",
+    [write_commands, write_guesses, write_keys, write_policies, write_schemes],
+    ids=lambda writer: writer.PAGE.stem,
 )
 def test_the_generated_parts_of_a_page_are_up_to_date(writer):
     assert writer.PAGE.read_text(encoding="utf-8") == writer.written(), (

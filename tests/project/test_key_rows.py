@@ -1,12 +1,14 @@
 """Every key that the reader of plans accepts has a row in reference/keys.md, and it knows the key of each row."""
 
+import json
 import re
 import tomllib
 from copy import deepcopy
 from typing import NamedTuple
 
 import pytest
-from key_tables.rows import EXAMPLE
+import write_schemes
+from key_tables.rows import COMMENTS, EXAMPLE, MEANINGS
 from key_tables.schemes import option_rows
 from key_tables.system import AS_FOR_A_CLUSTER, AS_FOR_A_COMPONENT, TABLES_OF_A_CLUSTER
 from write_keys import PAGE
@@ -15,6 +17,7 @@ from scalemodel.errors import BAD_INPUT
 from scalemodel.placement import SCHEMES, PartitionTable, scheme_options
 from scalemodel.plan import Plan
 from scalemodel.plan.file import PlanTables, models_in
+from scalemodel.plan.file.schema import SCHEMA
 from scalemodel.plan.file.tables.amounts import KEY_AMOUNTS
 from scalemodel.plan.file.tables.cluster import PlacementTable
 from scalemodel.plan.file.tables.components import CallTable, ScaleTable
@@ -207,13 +210,16 @@ def test_every_name_that_a_table_offers_has_a_row(plan, sections, table):
     assert {f"{table}.{name}" for name in names} == {key for key in row_paths(sections) if key.startswith(f"{table}.")}
 
 
-def test_every_other_name_is_listed():
-    section = PAGE.read_text(encoding="utf-8").partition("### Other names")[2].partition("\n#")[0]
-    compatibility = (PAGE.parents[1] / "compatibility.md").read_text(encoding="utf-8")
-    lines = [*section.splitlines(), *re.findall(r"`\w+` for `\w+`", compatibility)]
-    for table, aliases in (("", TABLE_ALIASES), *KEY_ALIASES.items()):
-        for alias, key in aliases.items():
-            assert any(f"{alias}`" in line and f"{key}`" in line for line in lines), f"{table}.{alias}"
+def test_the_schema_has_every_other_name():
+    cluster = json.loads(SCHEMA.read_text(encoding="utf-8"))["$defs"]["cluster"]
+    assert TABLE_ALIASES.keys() <= cluster["properties"].keys()
+    for table, aliases in KEY_ALIASES.items():
+        (model,) = models_in(PlanTables.model_fields[table].annotation)
+        assert aliases.keys() <= cluster["$defs"][model.__name__]["properties"].keys(), table
+
+
+def test_a_meaning_for_the_page_replaces_one_of_the_example():
+    assert MEANINGS["on_page"].keys() - COMMENTS.keys() == set()
 
 
 def assert_rows_are_known(plan, prefix, rows):
@@ -270,9 +276,10 @@ def test_a_queue_takes_the_keys_of_its_system(system):
 @pytest.mark.parametrize("scheme", SCHEMES)
 def test_a_scheme_takes_the_options_of_its_rows(scheme):
     rows = {row.key: row for row in option_rows(scheme)}
-    named = re.findall(rf"^\| (.*) \| `{scheme}` \| `[A-Z]\w+` \|$", PAGE.read_text(encoding="utf-8"), re.MULTILINE)
-    explained = [row.key for row in rows_for("Options of the schemes", scheme)]
-    assert {*explained, *re.findall(r"\w+", "".join(named))} == set(rows)
+    page = write_schemes.PAGE.read_text(encoding="utf-8")
+    (named,) = re.findall(rf"^\| (.*) \| `{scheme}` \| `[A-Z]\w+` \|$", page, re.MULTILINE)
+    assert set(re.findall(r"\w+", named)) == set(rows)
+    assert {row.key for row in rows_for("Options of the schemes", scheme)} <= set(rows)
     plan = with_keys(CLUSTER, {"placement.scheme": scheme})
     for option, row in rows.items():
         values = re.findall(r"`(\w+)`", row.value) or [value_for(row)]

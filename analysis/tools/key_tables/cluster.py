@@ -1,13 +1,12 @@
-"""The keys of a cluster's plan, and their other names."""
+"""The keys of a cluster's plan."""
 
 from pydantic import BaseModel
 
 from scalemodel.plan.file import PlanTables, models_in
-from scalemodel.plan.file.tables.names import KEY_ALIASES
 from scalemodel.stores import STORES
 
-from .cells import code_list, default_text
-from .rows import COMMENTS, MEANINGS, Row, explained, field_rows, markdown, rows_of, table_text
+from .cells import default_text
+from .rows import COMMENTS, MEANINGS, Row, explained, field_rows, markdown, rows_of
 
 UNITS_BY_KEY = {
     "workload.rate": "requests per second",
@@ -25,15 +24,18 @@ UNITS_BY_KEY = {
 """The keys whose type does not give their unit."""
 
 LATENCY_TARGETS = {
-    path: f"limit on this percentile of the {operation} latency; `p999` is the 99.9th"
-    for operation in ("read", "write")
+    path: "limit on this percentile of the latency; `p999` is the 99.9th"
     for path in COMMENTS
-    if path.startswith(f"targets.{operation}_p")
+    if path.startswith(("targets.read_p", "targets.write_p"))
 }
 """One meaning for all percentiles, so that they share a row."""
 
-FORMER_NAMES = {"survive", "fresh", "elects", "at_once", "pause"}
-"""The other names that only stored plans need. The page on compatibility lists them, with those of tables."""
+USUAL_PLACEMENT_KEYS = ("scheme", "replicas", "spread", "reads_from", "min_in_sync", "standbys", "topics", "takeover")
+"""The keys of [placement] that operators configure. They precede those that describe the store itself."""
+
+STORE_KEYS_TEXT = (
+    "The other keys describe the store itself. Set them for a [custom store](../stores/custom.md), or to raise a quota."
+)
 
 SET_BY_STORES = {rule.key for store in STORES.values() for rule in store.rules}
 
@@ -53,8 +55,19 @@ def cluster_tables() -> str:
     for name, field in fields.items():
         for model in models_in(field.annotation):
             heading = name + ".NAME" * (name in ("tables", "events"))
-            text += f"\n### [{heading}]\n\n{markdown(_table_rows(name, model))}"
+            text += f"\n### [{heading}]\n\n{_section(name, model)}"
     return text
+
+
+def _section(name: str, model: type[BaseModel]) -> str:
+    rows = [
+        row._replace(meaning=MEANINGS["on_page"].get(f"{name}.{row.key}", row.meaning))
+        for row in _table_rows(name, model)
+    ]
+    if name != "placement":
+        return markdown(rows)
+    usual_rows = [row for row in rows if row.key in USUAL_PLACEMENT_KEYS]
+    return f"{markdown(usual_rows)}\n{STORE_KEYS_TEXT}\n\n{markdown(row for row in rows if row not in usual_rows)}"
 
 
 def cluster_rows() -> list[Row]:
@@ -84,13 +97,3 @@ def _default(table: str, row: Row) -> str:
         return DEFAULT_DOWNTIMES.get(path, "")
     has_store_default = path in SET_BY_STORES or table in SET_BY_STORES or path.startswith("cluster.traffic_prices.")
     return "*store*" if has_store_default else row.default
-
-
-def alias_table() -> str:
-    """Return the other names of keys, without the former ones."""
-    rows = []
-    for table, aliases in KEY_ALIASES.items():
-        for key in dict.fromkeys(aliases.values()):
-            if other_names := [alias for alias in aliases if aliases[alias] == key and alias not in FORMER_NAMES]:
-                rows.append([f"`{table}.{key}`", code_list(other_names)])
-    return table_text(["key", "other names"], rows)

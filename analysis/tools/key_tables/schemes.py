@@ -27,21 +27,10 @@ COMMON_OPTIONS = {
     "table": ("partitions",),
     "ring": ("vnodes",),
 }
-"""The options that the page explains. It only names the others, which the API explains."""
+"""The options that the page of keys explains. The API explains the others."""
 
 UNUSED_DEFAULTS = {("table", "partitions")}
 """The defaults of a scheme that the verdict does not assume."""
-
-
-def scheme_table() -> str:
-    """Return each scheme with the stores that use it by default."""
-    defaults = _store_defaults("scheme")
-    rows = [
-        [f"`{scheme}`", code_list(store for store in defaults if defaults[store] == scheme)]
-        for scheme in dict.fromkeys(defaults.values())
-    ]
-    others = code_list(scheme for scheme in SCHEMES if scheme not in defaults.values())
-    return table_text(["scheme", "default of"], [*rows, [others, "no store"]])
 
 
 def option_table() -> str:
@@ -56,13 +45,12 @@ def option_table() -> str:
     return markdown(explained(rows, COMMENTS, "placement."), "scheme")
 
 
-def other_option_table() -> str:
-    """Return the names of each scheme's other options, with its class."""
-    rows = []
-    for scheme, kind in SCHEMES.items():
-        described = ("seed", *COMMON_OPTIONS.get(scheme, ()))
-        if options := [row.key for row in option_rows(scheme) if row.key not in described]:
-            rows.append([code_list(options), f"`{scheme}`", f"`{kind.__name__}`"])
+def scheme_table() -> str:
+    """Return the names of each scheme's options, with its class."""
+    rows = [
+        [code_list(row.key for row in option_rows(scheme)), f"`{scheme}`", f"`{kind.__name__}`"]
+        for scheme, kind in SCHEMES.items()
+    ]
     return table_text(["keys", "scheme", "class"], rows)
 
 
