@@ -44,13 +44,14 @@ REPEATED_BULLETS = {
     "aurora.py": ("Shards", "Failover"),
     "cassandra.py": ("Failover",),
     "cockroachdb.py": ("Requests", "Failover"),
-    "dynamodb.py": ("Failover",),
+    "dynamodb.py": ("Requests", "Failover"),
     "elasticsearch.py": ("Requests",),
-    "etcd.py": ("Requests",),
+    "etcd.py": ("Shards", "Requests"),
+    "kafka.py": ("Requests",),
     "memcached.py": ("Requests", "Failover"),
     "mongodb.py": ("Requests",),
     "spanner.py": ("Requests", "Failover", "Limits"),
-    "sql.py": ("Failover",),
+    "sql.py": ("Requests", "Failover"),
 }
 """The bullets of each docstring that a page leaves out, because the overview or the page's table has their facts."""
 
@@ -242,6 +243,7 @@ def _store_section(store: Store) -> str:
     if any(rule.key == "placement.object_overhead" for rule in store.rules):
         omitted_keys = omitted_keys | {"index_overhead"}  # the page links to the rule that has both
     rules = [rule for rule in all_rules(store) if rule.key.rpartition(".")[2] not in omitted_keys]
+    rules = [rule for rule in rules if not _is_on_every_node(rule)]  # the text of the page says so
     quotas = store.quotas
     caveats = [store.caveat, store.price_caveat]
     if parent is not None:
@@ -288,8 +290,12 @@ def _reason(rule: Rule) -> str:
     return "a fixed limit" if rule.key in FIXED_LIMITS and ";" not in rule.why else rule.why
 
 
+def _is_on_every_node(rule: Rule) -> bool:
+    return rule.key == "placement.replicas" and rule.value == "nodes"
+
+
 def _default_text(rule: Rule) -> str:
-    if rule.key == "placement.replicas" and rule.value == "nodes":
+    if _is_on_every_node(rule):
         return f"`{rule.key}`: the number of nodes"
     return f"`{toml_line(rule.key, rule.value)}`"
 
