@@ -109,7 +109,7 @@ def test_an_example_of_check(row, edits):
 @pytest.mark.parametrize(
     ("edits", "result"),
     [
-        (nodes(6) | {"40_000": "80_000"}, 'It fails with 98% CPU: "The reading in [observed] is not new".'),
+        (nodes(6) | {"40_000": "80_000"}, 'It fails with 98% CPU: "The observation in [observed] is not new".'),
         (nodes(6, 6) | {'"36%"': '"36%", read_p99 = "8 ms"'}, "It fails with 98% CPU."),
         (nodes(6, 6) | {'"36%"': "0.36"}, "It fails with 98% CPU."),
         (

@@ -202,7 +202,7 @@ def test_the_limits_on_headroom_and_cost_apply_to_the_true_plan(gate):
     assert review["cost"] == pytest.approx(read_plan(gate.base).replace(rate=25_000).evaluate().cost)
     assert [problem.split(",")[0] for problem in review["problems"]] == [
         "Headroom is 12%",
-        "The reading in [observed] is not new",
+        "The observation in [observed] is not new",
         f"The cost rises by {review['cost'] / review['base']['cost'] - 1:.0%}",
     ]
 

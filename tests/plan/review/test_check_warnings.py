@@ -141,8 +141,8 @@ def test_only_a_failing_base_is_told_how_to_correct_a_mistake(tmp_path, review):
         return " ".join(CliRunner().invoke(main, arguments).output.split())
 
     mistaken = RING.replace("50_000", "5_000")
-    assert "edit only the reading" in text_of(mistaken, {"= 5_000": "= 50_000", "12, zones": "15, zones"})
-    assert "edit only the reading" not in text_of(RING, {"nodes = 12": "nodes = 6"})
+    assert "edit only the observation" in text_of(mistaken, {"= 5_000": "= 50_000", "12, zones": "15, zones"})
+    assert "edit only the observation" not in text_of(RING, {"nodes = 12": "nodes = 6"})
     assert review(mistaken, {"= 5_000": "= 50_000"})["passed"]
 
 
