@@ -54,6 +54,26 @@ def test_the_example_of_a_problem_prints_its_message(problem):
         assert one_line(excerpt) in printed
 
 
+CLIENT = "10.0.0.1 - - [22/Dec/2026:09:00:00 +0000]"
+REQUESTS = [("GET /a", 200), ("GET /a", 200), ("POST /a", 200), ("GET /b", 500), ("GET /b", 500)]
+
+
+@pytest.mark.parametrize(
+    ("name", "content", "command"),
+    [
+        ("plan", PLAN, "evaluate input --set read_p99=5"),
+        ("resources", dict(FENCE.findall(page("reference/resources.md")))["toml"], "evaluate input"),
+        ("files", "date,rps\n03/05/2026,5\n04/06/2026,6\n05/09/2026,6\n", "fit input"),
+        ("traces", "".join(f'{CLIENT} "{path} HTTP/1.1" {status} 512\n' for path, status in REQUESTS), "mrc input"),
+    ],
+    ids=["plan", "resources", "files", "traces"],
+)
+def test_the_message_on_a_page_of_the_reference(name, content, command):
+    Path("input").write_text(content, encoding="utf-8")
+    (message,) = re.findall(r"^> (.*)", page(f"reference/{name}.md"), re.MULTILINE)
+    assert message in output_of(f"scalemodel {command}")
+
+
 def nodes(planned, observed=12):
     return {"{ nodes = 12": f"{{ nodes = {planned}", ", nodes = 12": f", nodes = {observed}"}
 
