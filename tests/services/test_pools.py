@@ -28,11 +28,6 @@ def plan_of(app=APP, db=POSTGRESQL, rate=200, **tables):
     return SystemPlan.of({"requests": {"GET /": request}, "services": {"app": app}, "stores": {"db": db}} | tables)
 
 
-def stretch(utilisation):
-    """Return the latency of PostgreSQL under load, as a multiple of its idle latency."""
-    return 1 + 0.5 * utilisation / (1 - utilisation)
-
-
 def shares(answer):
     return {(use.component, use.resource): use.utilisation for use in answer.resources.highest}
 
@@ -69,8 +64,7 @@ def test_slow_calls_starve_the_fast_ones_in_their_pool(db):
         "query": {"rate": 400, "service": "app", "calls": ["db"]},
     }
     answer = plan_of({"nodes": 1, "capacity": 5_000, "latency": "1 ms", "pool": 20}, db, requests=requests).evaluate()
-    delay = 0.005 * (stretch(480 / 5_000) - 1) if "system" in db else 0.0
-    assert shares(answer)["app", "pool"] == pytest.approx((80 * 0.27 + 400 * 0.005 + 480 * delay) / 20)
+    assert shares(answer)["app", "pool"] == pytest.approx((80 * 0.27 + 400 * 0.005) / 20)
     assert advised_change(answer) == {"services.app.pool": 30}
     assert math.isinf(SystemState(answer.system).response("query").quantile(0.5))
     fixed = SystemState(answer._decision.fix.model.system)
@@ -95,93 +89,156 @@ def test_a_latency_that_a_pool_causes_gets_a_larger_pool_and_not_more_nodes():
     assert answer.recommended.headroom == pytest.approx(changed.evaluate().headroom, abs=0.01)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("rate", "pool"), [(950, 20), (3_300, 80)], ids=["slightly", "by far"])
-def test_a_pool_that_is_too_small_under_load_gets_more_connections(rate, pool):
-    """The pool suffices for calls of 20 ms, but not for the latency that the store has under this load."""
-    app = {"nodes": 1, "capacity": 5_000, "latency": "5 ms", "pool": pool}
-    plan = plan_of(app, POSTGRESQL | {"latency": "20 ms", "max_connections": 500}, rate)
+def erlang_wait(workers, utilisation):
+    """Return the mean wait of an M/M/c queue, as a multiple of the service time."""
+    load = workers * utilisation
+    queued = load**workers / math.factorial(workers) / (1 - utilisation)
+    return queued / (queued + sum(load**n / math.factorial(n) for n in range(workers))) / (workers - load)
+
+
+def eight_cores(**callers):
+    """Return a PostgreSQL that serves 8,000 calls/s of 1 ms, given the load and the pool of each caller."""
+    node = {"nodes": 1, "capacity": 50_000, "latency": "1 ms"}
+    requests = {name: load | {"service": name, "calls": ["db"]} for name, (load, _) in callers.items()}
+    services = {name: node | ({"pool": pool} if pool else {}) for name, (_, pool) in callers.items()}
+    return plan_of(db=POSTGRESQL | {"capacity": 8_000, "latency": "1 ms"}, requests=requests, services=services)
+
+
+@pytest.mark.parametrize("pool", [6, 7, 8])
+@pytest.mark.parametrize("target", [{}, pytest.param({"p99": "100 ms"}, marks=pytest.mark.slow)])
+def test_calls_do_not_wait_in_a_store_with_a_core_for_each_connection(pool, target):
+    answer = eight_cores(app=({"rate": 6_400} | target, pool)).evaluate()
+    assert shares(answer)["app", "pool"] == pytest.approx(6.4 / pool)
+    assert answer.holds == (pool > 6.4)
+
+
+@pytest.mark.parametrize(("rate", "pool"), [(6_400, 9), (6_400, 16), (7_200, 16), (7_200, 90)])
+@pytest.mark.parametrize("target", [{}, pytest.param({"p99": "100 ms"}, marks=pytest.mark.slow)])
+def test_a_pool_holds_the_start_of_the_queue_for_the_cores(rate, pool, target):
+    """An M/M/8 queue has a geometric length, which the connections beyond the cores cut off."""
+    answer = eight_cores(app=({"rate": rate} | target, pool)).evaluate()
+    wait = erlang_wait(8, rate / 8_000) * (1 - (rate / 8_000) ** (pool - 8))
+    assert shares(answer)["app", "pool"] == pytest.approx(rate * 0.001 * (1 + wait) / pool, rel=0.01)
+    assert answer.holds
+
+
+@pytest.mark.parametrize("pool", [8, 9, 16])
+@pytest.mark.parametrize("rare_pool", [None, 20])
+@pytest.mark.parametrize("target", [{}, pytest.param({"p99": "100 ms"}, marks=pytest.mark.slow)])
+def test_a_rare_caller_does_not_fill_the_pool_of_another(pool, rare_pool, target):
+    app = {"rate": 6_400} | target, pool
+    answer = eight_cores(app=app, cron=({"rate": 1}, rare_pool)).evaluate()
+    assert answer.holds
+    assert shares(answer)["app", "pool"] == pytest.approx(
+        SystemState(eight_cores(app=app).system).pool("app"), rel=0.01
+    )
+
+
+def test_a_caller_without_a_pool_adds_to_the_wait():
+    answer = eight_cores(app=({"rate": 3_200}, 30), batch=({"rate": 3_200}, None)).evaluate()
+    assert shares(answer)["app", "pool"] == pytest.approx(3.2 * (1 + erlang_wait(8, 0.8)) / 30, rel=0.01)
+
+
+def test_a_pool_that_the_calls_of_others_slow_down_gets_more_connections():
+    plan = eight_cores(app=({"rate": 1_900}, 2), batch=({"rate": 5_300}, None))
     answer = plan.evaluate()
-    assert shares(answer)["app", "pool"] == pytest.approx(rate * 0.02 * (1 + 0.5 * pool / 100) / pool)  # 100 workers
-    assert advised_change(answer)["services.app.pool"] > pool
-    assert plan.replace(**advised_change(answer)).evaluate().holds
+    assert shares(answer)["app", "pool"] > 1
+    assert plan.replace(**{"services.app.pool": advised_change(answer)["services.app.pool"]}).evaluate().holds
 
 
-@pytest.mark.parametrize("rate", [6_400, 7_200])
-@pytest.mark.parametrize("target", [{}, pytest.param({"p99": "100 ms"}, marks=pytest.mark.slow)])
-def test_two_connections_per_core_use_the_capacity_of_a_store(rate, target):
-    app = {"nodes": 1, "capacity": 50_000, "latency": "1 ms", "pool": 16}
-    request = {"rate": rate, "service": "app", "calls": ["db"]} | target
-    answer = plan_of(app, POSTGRESQL | {"capacity": 8_000, "latency": "1 ms"}, requests={"GET /": request}).evaluate()
-    assert answer.holds
-    assert shares(answer)["app", "pool"] == pytest.approx(rate / 8_000)
-
-
-@pytest.mark.parametrize("pool", [{}, {"pool": 20}])
-@pytest.mark.parametrize("target", [{}, pytest.param({"p99": "100 ms"}, marks=pytest.mark.slow)])
-def test_a_rare_caller_does_not_fill_the_pool_of_another(pool, target):
-    app = {"nodes": 1, "capacity": 50_000, "latency": "1 ms"}
-    requests = {
-        "app": {"rate": 6_400, "service": "app", "calls": ["db"]} | target,
-        "cron": {"rate": 1, "service": "cron", "calls": ["db"]},
-    }
-    services = {"app": app | {"pool": 16}, "cron": app | pool}
-    db = POSTGRESQL | {"capacity": 8_000, "latency": "1 ms"}
-    answer = plan_of(db=db, requests=requests, services=services).evaluate()
-    assert answer.holds
-    assert shares(answer)["app", "pool"] == pytest.approx(0.8, rel=0.01)
-
-
-def test_a_caller_without_a_pool_adds_to_the_contention():
-    app = {"nodes": 1, "capacity": 50_000, "latency": "1 ms"}
-    requests = {name: {"rate": 3_200, "service": name, "calls": ["db"]} for name in ("app", "batch")}
-    services = {"app": app | {"pool": 16}, "batch": app}
-    db = POSTGRESQL | {"capacity": 8_000, "latency": "1 ms"}
-    answer = plan_of(db=db, requests=requests, services=services).evaluate()
-    assert shares(answer)["app", "pool"] == pytest.approx(3.2 * stretch(0.8) / 16, rel=0.05)
-
-
-@pytest.mark.parametrize("rare_caller", [None, {}, {"pool": 10}], ids=["alone", "rare", "rare with a pool"])
+@pytest.mark.parametrize("rare_caller", [{}, {"cron": ({"rate": 1}, None)}, {"cron": ({"rate": 1}, 10)}])
 @pytest.mark.parametrize(("callers", "pool"), [(4, 4), (8, 2)])
-def test_several_pools_limit_the_contention_as_one_with_all_their_connections(callers, pool, rare_caller):
-    names = [f"app{number}" for number in range(callers)]
-    requests = {name: {"rate": 7_200 / callers, "service": name, "calls": ["db"]} for name in names}
-    services = {name: {"nodes": 1, "capacity": 50_000, "latency": "1 ms", "pool": pool} for name in names}
-    if rare_caller is not None:
-        requests["cron"] = {"rate": 1, "service": "cron", "calls": ["db"]}
-        services["cron"] = {"nodes": 1, "capacity": 50_000, "latency": "1 ms"} | rare_caller
-    db = POSTGRESQL | {"capacity": 8_000, "latency": "1 ms"}
-    answer = plan_of(db=db, requests=requests, services=services).evaluate()
+def test_several_pools_with_two_connections_per_core_serve_a_busy_store(callers, pool, rare_caller):
+    apps = {f"app{number}": ({"rate": 7_200 / callers}, pool) for number in range(callers)}
+    answer = eight_cores(**apps, **rare_caller).evaluate()
     assert answer.holds
-    assert shares(answer)["app0", "pool"] == pytest.approx(7_200 / 8_000, rel=0.01)
+    assert 7.2 / 16 < shares(answer)["app0", "pool"] < 0.9  # between the idle latency, and that of 16 busy connections
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("load", [{"rate": 6_400}, {"users": 6_400, "think_time": "1 s"}], ids=["rate", "users"])
+@pytest.mark.parametrize(("pool", "pooler"), [(8, None), (16, None), (16, {"nodes": 1, "pool": 8})])
+def test_the_simulation_holds_a_connection_for_the_work_and_the_wait(load, pool, pooler):
+    plan = eight_cores(app=(load, pool))
+    system = (plan.replace(**{"stores.db.pooler": pooler}) if pooler else plan).system
+    held = simulate(system, calls=4e5, progress=False).components["pool"]
+    wait = erlang_wait(8, 0.8) * (1 - 0.8 ** (pool - 8))
+    assert held.min() == pytest.approx(6.4 * (1 + wait) / pool, rel=0.05)
+    assert held.max() == pytest.approx(0.8 if pooler else held.min(), rel=0.02)
+
+
+@pytest.mark.slow
+def test_a_pool_does_not_hide_the_contention_from_a_response():
+    def p99(pool):
+        return SystemState(eight_cores(app=({"users": 6_400, "think_time": "1 s"}, pool)).system).response("app")
+
+    assert p99(80).quantile(0.99) == pytest.approx(p99(None).quantile(0.99), rel=0.06)
+
+
+# ---- a real server
+
+RECORDED_RATES = [
+    {1: 910, 2: 1_505, 4: 1_234, 16: 1_316},
+    {1: 602, 2: 1_027, 4: 1_499, 16: 1_289},
+    {1: 401, 2: 755, 4: 1_152, 16: 1_107},
+]
+"""The queries per second of PostgreSQL 15.18 by the number of connections, in three rounds of 4 s each.
+
+The server was pinned to one core and ``pgbench -M prepared`` to the other, on the loopback interface. The query was
+``SELECT count(*) FROM generate_series(1, 4000)``. Other programs took more of the machine from round to round, so a
+query of a single connection took 1.1, 1.7 and 2.5 ms, and equal rates differ by up to 20%.
+"""
+
+RECORDED_HOLDING_MS = {1: None, 2: None, 4: 3.1, 16: 4.5}
+"""The latency without the schedule lag at ``--rate 1031``, right after the last round; None if it fell behind.
+
+That is 80% of 1,289/s, the best median of the rounds. Each figure is the median of three runs of 7 s.
+"""
+
+
+def recorded_server(rate, pool, capacity, single_rate):
+    app = {"nodes": 1, "capacity": 50_000, "latency": "1 ms", "pool": pool}
+    return SystemState(plan_of(app, POSTGRESQL | {"capacity": capacity, "latency": 1 / single_rate}, rate).system)
+
+
+@pytest.mark.parametrize("rates", RECORDED_RATES)
+@pytest.mark.parametrize("pool", [2, 4, 16])
+def test_a_pool_serves_the_rate_that_a_real_postgresql_served(rates, pool):
+    for factor in (0.9, 1.25):
+        state = recorded_server(factor * rates[pool], pool, max(rates.values()), rates[1])
+        assert (max(state.pool("app"), state.use("db")) < FULL) == (factor < 1)
+
+
+@pytest.mark.parametrize(("pool", "milliseconds"), RECORDED_HOLDING_MS.items())
+def test_a_connection_is_held_as_long_as_by_a_real_postgresql(pool, milliseconds):
+    """With the default contention, it would be held for 7.5 ms."""
+    share = recorded_server(1_031, pool, 1_289, RECORDED_RATES[-1][1]).pool("app")
+    assert (share > 1) if milliseconds is None else share * pool / 1.031 == pytest.approx(milliseconds, rel=0.1)
+
+
+# ---- overloads
 
 
 @pytest.mark.slow
 def test_the_tiny_pool_of_a_rare_caller_does_not_relieve_the_others():
-    def p99_of_app(**pool):
-        node = {"nodes": 1, "capacity": 50_000, "latency": "1 ms"}
-        rates = {"app": 7_000, "cron": 300}
-        requests = {name: {"rate": rate, "service": name, "calls": ["db"]} for name, rate in rates.items()}
-        if not pool:
-            del requests["cron"]
-        db = POSTGRESQL | {"capacity": 8_000, "latency": "1 ms"}
-        services = {name: node | (pool if name == "cron" else {}) for name in requests}
-        system = plan_of(db=db, requests=requests, services=services).system
+    def p99_of_app(**others):
+        system = eight_cores(app=({"rate": 7_000}, None), **others).system
         return simulate(system, calls=3e5, progress=False).percentile("app", 0.99)[1]
 
-    assert p99_of_app(pool=1) > 0.95 * p99_of_app()
+    assert p99_of_app(cron=({"rate": 300}, 1)) > 0.95 * p99_of_app()
 
 
 @pytest.mark.slow
-def test_a_rare_slow_call_does_not_hide_a_pool_that_does_not_keep_up():
-    """The p99 of 16 s is that of the slow call, so the backlog at the pool shows only after a minute."""
+@pytest.mark.parametrize("pool", [65, 80])
+def test_a_rare_slow_call_does_not_decide_whether_a_pool_keeps_up(pool):
+    """The p99 of 16 s is that of the slow call. The calls need 66 connections, and the store has 100 workers."""
     services = {
-        "app": {"nodes": 1, "capacity": 5_000, "latency": "5 ms", "pool": {"db": 80}},
+        "app": {"nodes": 1, "capacity": 5_000, "latency": "5 ms", "pool": {"db": pool}},
         "export": {"nodes": 1, "workers": 50_000, "latency": "10 s"},
     }
     request = {"rate": 3_300, "service": "app", "calls": ["db", {"to": "export", "share": 0.05}], "p99": "60 s"}
     db = POSTGRESQL | {"latency": "20 ms", "max_connections": 500}
-    assert not plan_of(db=db, requests={"GET /": request}, services=services).evaluate().holds
+    assert plan_of(db=db, requests={"GET /": request}, services=services).evaluate().holds == (pool > 66)
 
 
 def behind_a_slow_call(rate, seconds, app, **db):
@@ -197,10 +254,10 @@ def behind_a_slow_call(rate, seconds, app, **db):
 
 @pytest.mark.parametrize("seconds", [pytest.param(30, marks=pytest.mark.slow), 300])
 def test_a_backlog_that_stays_below_the_p99_for_long_is_an_overload(seconds):
-    """With 20 calls for its 100 workers, the store takes 20 ms x (1 + 0.5 x 0.2), so the pool serves 909 calls/s."""
-    answer = behind_a_slow_call({"rate": 950}, seconds, {"pool": {"db": 20}}).evaluate()
-    assert shares(answer)["app", "pool"] == pytest.approx(950 * 0.02 * (1 + 0.5 * 20 / 100) / 20)  # 100 workers
-    assert 0.9 * 909 < 950 * (1 + answer.headroom) <= 20 / 0.022
+    """With 20 calls for its 100 workers, the store takes 20 ms, so the pool serves 1,000 calls/s."""
+    answer = behind_a_slow_call({"rate": 1_050}, seconds, {"pool": {"db": 20}}).evaluate()
+    assert shares(answer)["app", "pool"] == pytest.approx(1.05)
+    assert 900 < 1_050 * (1 + answer.headroom) <= 1_000
     assert advised_change(answer)["services.app.pool"] >= 22
 
 
@@ -212,9 +269,9 @@ def overloaded_names(plan):
 @pytest.mark.parametrize(
     ("rate", "app", "db", "overloaded"),
     [
-        ({"rate": 950}, {}, {"pooler": {"nodes": 1, "pool": 20}}, "db"),
-        ({"rate": 950}, {"pool": {"db": 22}}, {}, ""),
-        ({"rate": 880}, {"pool": {"db": 20}}, {}, ""),
+        ({"rate": 1_050}, {}, {"pooler": {"nodes": 1, "pool": 20}}, "db"),
+        ({"rate": 1_050}, {"pool": {"db": 22}}, {}, ""),
+        ({"rate": 950}, {"pool": {"db": 20}}, {}, ""),
         ({"rate": 199.7}, {"pool": {"db": 4}}, {"capacity": 200, "latency": {"read": "20 ms", "contention": 0}}, ""),
         ({"users": 2_000, "think_time": "1 s"}, {"pool": {"db": 20}}, {}, ""),
     ],
@@ -268,6 +325,13 @@ def test_pools_that_cover_the_workers_of_a_store_never_wait_for_each_other():
     assert SystemState(plan.system).pool("a") == pytest.approx(0.9)
 
 
+@pytest.mark.parametrize("target", [{}, pytest.param({"p99": "30 s"}, marks=pytest.mark.slow)])
+def test_twelve_connections_for_nine_workers_pass_whatever_the_target(target):
+    request = {"rate": 2_400, "service": "app", "calls": ["db"]} | target
+    app = {"nodes": 4, "capacity": 5_000, "latency": "1 ms", "pool": 3}
+    assert plan_of(app, POSTGRESQL | {"capacity": 3_000, "latency": "3 ms"}, requests={"a": request}).evaluate().holds
+
+
 @pytest.mark.parametrize("app", [APP, APP | {"pool": 4}])
 def test_a_request_with_two_calls_to_a_store_that_is_down(app):
     system = plan_of(app | {"regions": 2, "nodes": 8, "calls": ["db.write"]}).system
@@ -294,7 +358,7 @@ def test_a_pooler_hides_the_pools_and_limits_the_busy_connections():
         APP | {"pool": 40}, POSTGRESQL | {"latency": "100 ms", "pooler": {"nodes": 2, "pool": 5}}
     ).evaluate()
     assert shares(answer)["db", "connections"] == pytest.approx(10 / UNRESERVED)
-    assert shares(answer)["db", "pool"] == pytest.approx(2.0 * (1 + 0.5 * 0.02))  # connections per worker
+    assert shares(answer)["db", "pool"] == pytest.approx(2.0)
     assert advised_change(answer) == {"stores.db.pooler": {"nodes": 2, "pool": 13}}
 
 
@@ -329,8 +393,7 @@ def test_a_store_has_the_same_pool_and_connections_in_a_system_as_alone(store):
         clients={"processes": 5, "pool": 4},
     ).evaluate()
     in_system = shares(plan_of(APP | {"pool": 4}, store | keys | {"latency": "50 ms"}).evaluate())
-    contention = stretch(in_system["db", "CPU"])  # a cluster counts the idle latency
-    assert in_system["app", "pool"] == pytest.approx(contention * shares(alone)["cluster", "pool"], rel=0.01)
+    assert in_system["app", "pool"] == pytest.approx(shares(alone)["cluster", "pool"])
     assert in_system["db", "connections"] == shares(alone)["cluster", "connections"]
 
 

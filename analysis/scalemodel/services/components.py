@@ -216,9 +216,6 @@ class ClusterRules(Rules, Protocol):
     def idle_latencies(self, lost: tuple[Level, ...]) -> tuple[Latency, Latency]:
         """Return the latency of a read and of a write without queueing."""
 
-    def contention_seconds(self, utilisation: float, write: bool) -> float:
-        """Return the mean time that contention adds to one of the `idle_latencies`."""
-
     def any_key_down(self, keys: int, write: bool) -> float:
         """Return the probability that a read or write of any of some keys fails. What they share counts once."""
 

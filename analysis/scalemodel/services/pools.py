@@ -1,7 +1,8 @@
 """The load of the connection pools of a system, and the queue in which calls wait for a connection.
 
-A call holds its connection for the latency of the store under load. That includes the wait for a worker, which the
-pools themselves limit: no more calls are ahead than there are connections.
+A call holds its connection for the idle latency of the store, and for its wait for a worker. The pools themselves limit
+that wait: no more calls are ahead than there are connections. So a connection per worker can use the whole capacity.
+A store's contention does not count, because it describes the same wait for callers whom nothing limits.
 """
 
 import math
@@ -16,10 +17,9 @@ from .call_mix import CallFlow, flows_to, in_flight, mixed_latency, on_busiest_n
 from .components import FULL, ClusterRules, Level, Part, System
 from .fork_join import wait_beyond
 from .grid import Transform, discretize
-from .limited_waits import open_wait, wait_behind_pools
+from .limited_waits import wait_behind_pools
 from .queueing import WorkerQueue, balanced_queue, isolated_queue
 from .round_robin import round_robin_queue
-from .store_calls import store_use
 from .traffic import Arrivals, idle_times
 
 PoolName = tuple[str, str]
@@ -42,7 +42,7 @@ class PoolLoad(NamedTuple):
         The busiest node's share of the owner's calls to the store.
     holding_time : Latency
     added_seconds : float
-        The mean time that the store's load adds to the `holding_time`. It is included in `busy`.
+        The mean wait for a worker, which adds to the `holding_time`. It is included in `busy`.
     """
 
     owner: str
@@ -117,86 +117,43 @@ def _pool_load(
 def loaded_pools(
     system: System, arrivals: Mapping[str, Arrivals], nodes: Mapping[str, int], lost: tuple[Level, ...]
 ) -> dict[PoolName, PoolLoad]:
-    """Return the `pool_loads` with the latencies that the stores have under load."""
+    """Return the `pool_loads` with the waits for the workers of their stores."""
     loads = pool_loads(system, arrivals, nodes, lost)
+    waits = {
+        name: _wait_for_worker(load, loads, system.parts[load.store], arrivals[load.store], nodes[load.store])
+        for name, load in loads.items()
+    }
     return {
-        name: _under_load(load, loads, system.parts[load.store], arrivals[load.store], nodes[load.store], lost)
+        name: load._replace(busy=load.busy + load.rate * waits[name], added_seconds=waits[name])
         for name, load in loads.items()
     }
 
 
-def _under_load(
-    load: PoolLoad,
-    loads: Mapping[PoolName, PoolLoad],
-    store: Part,
-    calls: Arrivals,
-    nodes: int,
-    lost: tuple[Level, ...],
-) -> PoolLoad:
-    """Return one of the `pool_loads` with its store's latency under load. An overloaded store is judged by itself."""
-    is_pooler = load.owner == load.store
-    flows = [flow for flow in flows_to(store, calls, lost) if is_pooler or flow.caller == load.owner]
-    own_rate = sum(flow.rate for flow in flows)
-    utilisation = calls.rate / nodes / store.node_rate if store.rules is None else store_use(store, calls, lost)[0]
-    if utilisation >= FULL or not load.rate:
-        return load
-    seconds = _contention_seconds(store, flows, utilisation)
-    if (queue := store if store.rules is None else calls.workers) is not None and queue.latency.mean():
-        queue_nodes = nodes if store.rules is None else queue.nodes
-        groups = queue_nodes if queue._has_separate_queues else 1
-        work = queue.workers / queue.node_rate
-        scale = own_rate / groups / load.rate  # from the pools of the busiest node to those of a group of workers
-        others = [other for other in loads.values() if other.store == store.name != other.owner != load.owner]
-        are_all_pooled = sum(rate for call, rate in calls.by_call.items() if call.caller) >= calls.rate * (1 - 1e-9)
-        variation = (1 + service_scv(queue)) / 2
-        workers = queue.workers * queue_nodes // groups
-        wait = wait_behind_pools(
-            workers=workers,
-            load=own_rate / groups * work,
-            connections=math.ceil(scale * load.pools.total - 1e-9),
-            away=load.busy / load.rate / work - 1,
-            other_load=max(calls.rate - own_rate, 0.0) / groups * work,
-            other_connections=scale * sum(other.pools.total for other in others) if are_all_pooled else math.inf,
-            variation=variation,
-        )
-        if seconds:  # contention includes the wait that calls would have without pools
-            seconds -= work * variation * open_wait(workers, min(calls.rate / groups * work / workers, FULL))
-        seconds = max(seconds, 0.0) + work * wait
-        if (limit := contention_limit(store, calls, loads)) < utilisation:
-            seconds = min(seconds, max(_contention_seconds(store, flows, limit), work * wait))
-    return load._replace(busy=load.busy + load.rate * seconds, added_seconds=seconds)
-
-
-def _contention_seconds(store: Part, flows: list[CallFlow], utilisation: float) -> float:
-    """Return the mean time that contention adds to some calls at a utilisation."""
-    if not isinstance(store.rules, ClusterRules):
+def _wait_for_worker(
+    load: PoolLoad, loads: Mapping[PoolName, PoolLoad], store: Part, calls: Arrivals, nodes: int
+) -> float:
+    """Return the mean seconds that the calls of a pool wait in their store. An overloaded store is judged by itself."""
+    queue = store if store.rules is None else calls.workers
+    if queue is None or not queue.latency.mean() or not load.rate:
         return 0.0
-    added = sum(flow.rate * store.rules.contention_seconds(utilisation, flow.write) for flow in flows)
-    return added / sum(flow.rate for flow in flows)
-
-
-def contention_limit(store: Part, calls: Arrivals, loads: Mapping[PoolName, PoolLoad]) -> float:
-    """Return the utilisation above which the contention in a store does not grow, because pools admit no more calls.
-
-    Contention grows with the calls per worker, which are ``ρ / (1 − ρ)`` without pools. Each caller has its share of
-    them, so they are highest when the first pool is full. But no pool lessens what the other callers cause themselves.
-    """
-    if calls.workers is None:
-        return math.inf
-    workers = calls.workers.workers
-    capacity = calls.workers.nodes * calls.workers.node_rate
-    connections = {load.owner: load.pools.total for load in loads.values() if load.store == store.name}
-    rates = {owner: sum(rate for call, rate in calls.by_call.items() if call.caller == owner) for owner in connections}
-    unpooled_rate = max(calls.rate - sum(rates.values()), 0.0)
-    admitted_calls = connections.get(store.name, math.inf)  # those of its pooler
-    for owner, rate in rates.items():
-        if rate:
-            # By themselves, the other callers would have this latency in an open queue.
-            seconds = workers / max(capacity - (calls.rate - rate), 1e-9 * capacity)
-            pooled_calls = sum(min(connections[other], rates[other] * seconds) for other in rates if other != owner)
-            other_calls = pooled_calls + unpooled_rate * seconds
-            admitted_calls = min(admitted_calls, max(connections[owner] * calls.rate / rate, other_calls))
-    return 1 / (1 + workers / admitted_calls)
+    nodes = nodes if store.rules is None else queue.nodes
+    if calls.rate >= FULL * nodes * queue.node_rate:
+        return 0.0
+    groups = nodes if queue._has_separate_queues else 1
+    work = queue.workers / queue.node_rate
+    own_rate = load.rate / load.node_share
+    scale = own_rate / groups / load.rate  # from the pools of the busiest node to those of a group of workers
+    others = [other for other in loads.values() if other.store == store.name != other.owner != load.owner]
+    are_all_pooled = sum(rate for call, rate in calls.by_call.items() if call.caller) >= calls.rate * (1 - 1e-9)
+    return work * wait_behind_pools(
+        workers=queue.workers * nodes // groups,
+        load=own_rate / groups * work,
+        connections=math.ceil(scale * load.pools.total - 1e-9),
+        away=load.busy / load.rate / work - 1,
+        other_load=max(calls.rate - own_rate, 0.0) / groups * work,
+        other_connections=scale * sum(other.pools.total for other in others) if are_all_pooled else math.inf,
+        variation=(1 + service_scv(queue)) / 2,
+    )
 
 
 def added_wait(load: PoolLoad, wait: Transform, store_wait: Transform, width: float) -> Transform:

@@ -15,11 +15,11 @@ from ..errors import InputError
 from ..latency import Exponential, Latency
 from ..latency.draws import quantile_tables
 from ._kernels import requests as kernels
-from .components import Call, Part, Steps
+from .components import Call, ClusterRules, Part, Steps
 from .losses import busiest_share, call_copies
 from .network import original_name
 from .network_state import NetworkState
-from .pools import PoolName, contention_limit, pool_loads
+from .pools import PoolName, pool_loads
 from .store_calls import as_workers, store_latency
 from .store_times import LATE_SHARES, time_map
 from .traffic import arrivals
@@ -168,11 +168,6 @@ class SimulationTables:
         network = self.network
         loads = pool_loads(system, self.arrivals, network.nodes, network.lost)
         for (owner, store), load in loads.items():
-            calls = self.arrivals[store]
-            if calls.workers is not None:  # the store's latency is read at the load whose contention the pools admit
-                utilisation = calls.rate / calls.workers.nodes / calls.workers.node_rate
-                admitted_share = contention_limit(system.parts[store], calls, loads) / utilisation
-                self._random_shares[store] = min(self._random_shares[store], admitted_share)
             name = self.connection_pools[owner, store] = f"{owner}\0{store}"  # no component has such a name
             pools_per_process = max(round(1 / load.node_share), 1) if load.node_share else 1
             self.parts[name] = Part(name, routing="key")
@@ -271,6 +266,7 @@ class SimulationTables:
             row["nodes"] = pool.queues
             row["partitions"] = pool.queues if part._has_separate_queues else 0
             row["tied"] = operation.is_tied
+            row["is_pool"] = part.name in self.connection_pools.values()
             if part.name in self._pools_of_nodes:
                 row["partitions"] = -self._pools_per_process[part.name]
             elif operation.queue:
@@ -319,10 +315,19 @@ class SimulationTables:
                     time_maps.append((queue_times, response_times))
                     row["occupied"] = workers.occupied
                     latency = workers.latency
+                if latency is not None and latency.mean():
+                    row["holding"] = self._idle_holding_seconds(store, operation.call) / latency.mean()
             if latency is not None:
                 row["work"] = len(latencies)
                 latencies.append(latency)
         return operations, latencies, np.array(time_maps, float).reshape(-1, 2, len(LATE_SHARES))
+
+    def _idle_holding_seconds(self, store: Part, call: Call) -> float:
+        """Return the mean time for which a call holds a connection to an idle store; 0 if that is its whole latency."""
+        if not isinstance(store.rules, ClusterRules) or all(name != store.name for _, name in self.connection_pools):
+            return 0.0
+        latency = call.latency or store.rules.idle_latencies(self.network.lost)[call.write]
+        return latency.mean() + store.rules.detours(call._region, self.network.lost)[call.write]
 
     def initial_state(self, seed: int, requests_per_pause: int, max_jobs: int = MAX_JOBS) -> kernels.System:
         """Return the state in which a run starts. The kernel pauses whenever some requests have finished."""

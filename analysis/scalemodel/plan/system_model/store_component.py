@@ -10,7 +10,6 @@ import numpy as np
 
 from ..._base.array_cache import array_cache
 from ...capacity.cluster_latency import Smooth
-from ...capacity.load_curve import stretch
 from ...latency import Histogram, Latency
 from ...services.components import (
     FULL,
@@ -145,12 +144,6 @@ class StoreRules(ClusterRules):
     def idle_latencies(self, lost: tuple[Level, ...]) -> tuple[Latency, Latency]:
         """Return the latency of a read and of a write without queueing, including the wait for other replicas."""
         return _idle_latencies(self, lost)
-
-    def contention_seconds(self, utilisation: float, write: bool) -> float:
-        """Return the mean time that contention adds to one of the `idle_latencies`, which may include some."""
-        latency = self.design.latency
-        own_latency = (latency.write if write else None) or latency.read or NO_WORK
-        return own_latency.mean() * max(float(stretch(latency.contention, utilisation)) - latency._observed_stretch, 0)
 
     def on_busiest_node(self, reads: float, writes: float, lost: tuple[Level, ...]) -> float:
         """Return the busiest node's part of an amount that is spread like the reads, plus one like the writes."""

@@ -32,6 +32,9 @@ ASK = 2**41
 ARRIVE = 2**42
 """The event ``ARRIVE + job`` ends the round trip of a call to another region."""
 
+GIVE_BACK = 2**43
+"""The event ``GIVE_BACK + job`` frees the connections of a call before its response."""
+
 PART = _record(
     "timeout stall resume worked held since waited",
     "workers threads attempts jobs accepted holding retried given_up first_due last_due expected",
@@ -49,8 +52,9 @@ PART = _record(
 - expected: whether a timeout event is scheduled."""
 
 OPERATION = _record(
-    "hits handed passed_on hot occupied trip included_wait",
-    "part work time_map think first_call end_call message fill first_node nodes partitions first_pooled in_turn tied",
+    "hits handed passed_on hot occupied trip included_wait holding",
+    "part work time_map think first_call end_call message fill first_node nodes partitions first_pooled in_turn tied "
+    "is_pool",
 )
 """An operation of a component. The first operations are those that clients and queues start.
 
@@ -58,6 +62,9 @@ OPERATION = _record(
 - work: the quantile table of its own work; -1 if it needs no node.
 - occupied: the time for which a job occupies a worker, as a multiple of its own work.
 - time_map, included_wait: for a store with its own rules, see `store_times`; -1 for other components.
+- holding: the multiple of its own work for which a call holds its connection, besides its wait for a worker. The
+  contention of a store does not count, see `pools`. With 0, the call holds the connection until its response.
+- is_pool: whether the operation takes a connection of a pool.
 - fill: the operation that starts after the response to a miss, and for which nobody waits; -1 for none.
 - trip: the round trip to the region of the component. A job makes it before it arrives.
 - first_call, end_call: the range of its calls.
@@ -80,11 +87,14 @@ NODE = _record("", "open held busy first last first_out last_out turn first_work
 """A node: open jobs, held threads and busy workers; the ends of the worker queue and of the thread queue. The first
 node of a round-robin load balancer counts its turns. `first_worker` is the node's position in `System.free_at`."""
 
-JOB = _record("came due accepted", "operation node caller root attempt call missing failed hit behind earlier later")
+JOB = _record(
+    "came due accepted responds", "operation node caller root attempt call missing failed hit behind earlier later"
+)
 """A job.
 
 - came, due, accepted: the times of the request's arrival, of the timeout, and of getting a thread (until then,
   of reaching the node).
+- responds: the time of a response that follows a `GIVE_BACK`.
 - root: the first operation of the request.
 - call, missing, failed: the next call, the outstanding responses, and whether one has failed.
 - hit: whether a cache has answered it without calls.
@@ -114,7 +124,7 @@ class System(NamedTuple):
     jobs: NDArray
     times: NDArray
     """The heap of event times. `whom` holds each event: a job whose own work ends, a `RELEASE`, an `ASK`, an
-    `ARRIVE`, or ``~part`` for the next timeout of a component."""
+    `ARRIVE`, a `GIVE_BACK`, or ``~part`` for the next timeout of a component."""
     whom: NDArray
     clock: NDArray
     ended: NDArray
@@ -186,6 +196,15 @@ def done(part, now, seconds):
 
 
 @in_loop
+def responds(system, time, one, held_until):
+    """Add the response of a job, or first the end of the time for which it holds a connection."""
+    job = system[0].jobs[one]
+    is_later = system[0].operations[job.operation].holding > 0 and held_until < time < job.due
+    job.responds = time
+    happens(system, held_until if is_later else time, GIVE_BACK + one if is_later else one)
+
+
+@in_loop
 def work(system, now, one):
     """Start a job on a worker."""
     operation = system[0].operations[system[0].jobs[one].operation]
@@ -194,7 +213,7 @@ def work(system, now, one):
     seconds = quantile(system[0].cells, operation.work, mixed(clock.random))
     part.worked += operation.occupied * seconds
     part.waited += now - system[0].jobs[one].accepted
-    happens(system, done(part, now, seconds), one)
+    responds(system, done(part, now, seconds), one, done(part, now, operation.holding * seconds))
     if operation.occupied != 1:  # otherwise the end of the work also frees the worker
         happens(system, done(part, now, operation.occupied * seconds), RELEASE + system[0].jobs[one].node)
 
@@ -241,7 +260,7 @@ def book(system, now, one):
     part.waited += wait
     included_wait = min(wait, operation.included_wait)
     response = mapped(system[0].time_maps, operation.time_map, included_wait + seconds) + wait - included_wait
-    happens(system, now + response, one)
+    responds(system, now + response, one, now + wait + operation.holding * seconds)
 
 
 @in_loop
@@ -386,22 +405,30 @@ def answer(system, now, one, failed):
 
 
 @in_loop
+def leave(system, now, job):
+    """Free the thread or the connection of a job, and give it to the next waiting job."""
+    part = system[0].parts[system[0].operations[job.operation].part]
+    node = system[0].nodes[job.node]
+    job.node = -1
+    node.open -= 1
+    node.held -= 1
+    part.held += now - job.accepted
+    part.holding -= 1
+    part.since -= job.accepted
+    following = node.first_out
+    if following >= 0:
+        node.first_out, system[0].jobs[following].behind = system[0].jobs[following].behind, -1
+        accept(system, now, following)
+
+
+@in_loop
 def end(system, now, one):
     """End a job; return its caller if no response is outstanding, or -1."""
     job, clock = system[0].jobs[one], system[0].clock[0]
     operation = system[0].operations[job.operation]
     part = system[0].parts[operation.part]
     if job.node >= 0:
-        node = system[0].nodes[job.node]
-        node.open -= 1
-        node.held -= 1
-        part.held += now - job.accepted
-        part.holding -= 1
-        part.since -= job.accepted
-        following = node.first_out
-        if following >= 0:
-            node.first_out, system[0].jobs[following].behind = system[0].jobs[following].behind, -1
-            accept(system, now, following)
+        leave(system, now, job)
     if job.due < np.inf:
         stop_waiting(part, system[0].jobs, one)
     if operation.message >= 0 and not job.failed and (operation.handed == 1 or share(clock) < operation.handed):
@@ -472,6 +499,13 @@ def run(arrivals, kinds, until, room, tables):
             part.expected = part.first_due >= 0
             if part.expected:
                 happens(system, jobs[part.first_due].due, event)
+            continue
+        if event >= GIVE_BACK:
+            job = jobs[event - GIVE_BACK]
+            happens(system, job.responds, event - GIVE_BACK)
+            while job.caller >= 0 and operations[jobs[job.caller].operation].is_pool:  # a pooler, and then a pool
+                job = jobs[job.caller]
+                leave(system, now, job)
             continue
         if event >= ARRIVE:
             arrive(system, now, event - ARRIVE)
