@@ -152,7 +152,7 @@ def run_of(run: RunInput) -> SeededRun:
     now = start = 0.0
     calls = 0
     start_counters = system.parts.copy()
-    ended = [system.ended[:0]]
+    ended = list[bytes]()  # numpy would copy and join records field by field
     while calls < run.length:
         until = now + step
         kinds = random.permutation(np.repeat(np.arange(len(rates)), random.poisson(rates * step)))
@@ -164,17 +164,17 @@ def run_of(run: RunInput) -> SeededRun:
             times, kinds = times[consumed:], kinds[consumed:]
             clock = system.clock[0]
             now = float(min([until, *times[:1], *system.times[: min(clock["events"], 1)]]))
-            ended.append(system.ended[: clock["ended"]].copy())
+            ended.append(system.ended[: clock["ended"]].tobytes())
             clock["ended"] = 0
             if calls < WARM_UP_SHARE * run.length:
                 start = now
                 start_counters = system.parts.copy()
-                ended = [system.ended[:0]]
+                ended.clear()
             calls = int(system.parts["jobs"][: len(tables.system.parts)].sum())
             if clock["room"] < tables.max_new_jobs:
                 system = with_larger_tables(system, len(system.jobs))
         step *= min(run.length / STEPS / max(calls - earlier_calls, 1), 2.0)
-    records = np.concatenate(ended)
+    records = np.frombuffer(b"".join(ended), kernels.ENDED)
     thread_seconds = _held_seconds(system.parts, now) - _held_seconds(start_counters, start)
     accepted = np.maximum(system.parts["accepted"] - start_counters["accepted"], 1)
     wait_seconds = system.parts["waited"] - start_counters["waited"]
@@ -184,7 +184,7 @@ def run_of(run: RunInput) -> SeededRun:
     return SeededRun(
         calls=run.length,
         seconds=now - start,
-        samples={name: _sample(records[records["root"] == kind]) for kind, name in enumerate(tables.groups)},
+        samples={name: _sample(records.compress(records["root"] == kind)) for kind, name in enumerate(tables.groups)},
         holding={name: float(thread_seconds[row] / accepted[row]) for name, row in rows.items()},
         waits={name: (pools[row].queues, float(wait_seconds[row] / accepted[row])) for name, row in rows.items()},
         failures=_failure_rates(tables, start_counters, system.parts),
