@@ -120,6 +120,35 @@ def test_a_headroom_is_lowered_if_the_first_runs_are_too_fast(monkeypatch):
     assert 82 < 50 * model.max_load(model.targets[-1], model.demand.at_peak) < 90
 
 
+def test_a_headroom_takes_fewer_runs_than_a_bisection(lengths_with_error):
+    """A bisection between 25 and 101 users would take ten runs, with both ends. The M/M/1//N queue allows 88 users."""
+    lengths = lengths_with_error(0.0)
+    model = plan_of(25, 0.2)._model
+    assert 25 * model.max_load(model.targets[-1], model.demand.at_peak) == pytest.approx(88, abs=3)
+    assert len(lengths) < 10
+
+
+def test_a_plan_that_only_a_precise_run_passes_has_no_headroom(monkeypatch):
+    def first_runs_too_slow(run):
+        result = run_of(RunInput(run.take_state(), SHORT))
+        factor, error = (1.2, 0.1) if run.length == SHORT else (1.0, 0.0)
+        page = result.samples["page"]
+        page = page._replace(times=factor * page.times, errors=error * page.times)
+        return result._replace(calls=run.length, samples={"page": page})
+
+    monkeypatch.setattr(measurements, "_measurements_of", lambda design: {})
+    monkeypatch.setattr(user_state, "run_of", first_runs_too_slow)
+    model = plan_of(86, 0.2)._model
+    assert model.max_load(model.targets[-1], model.demand.at_peak) == 1
+
+
+def test_a_latency_that_equals_its_target_at_any_low_load_has_headroom():
+    """Some 1,000 users keep 10 of the 50 workers busy, so that nobody waits."""
+    web = {"nodes": 1, "workers": 50, "latency": {"law": "constant", "value": "10 ms"}}
+    model = plan_of(1_000, 0.01).replace(**{"services.web": web})._model
+    assert 3 < model.max_load(model.targets[-1], model.demand.at_peak) < 4
+
+
 @pytest.mark.slow
 def test_the_users_that_a_headroom_names_pass_a_precise_run():
     """An M/M/1 queue with 10 ms has a p99 of 230 ms at 80 requests/s, which 8,000 users send."""
