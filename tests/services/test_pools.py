@@ -122,6 +122,18 @@ def test_a_pool_holds_the_start_of_the_queue_for_the_cores(rate, pool, target):
     assert answer.holds
 
 
+@pytest.mark.parametrize("system", ["postgresql", "redis"])
+def test_a_single_pool_moves_the_queue_of_a_store_and_does_not_lengthen_it(system):
+    """No worker is idle while a call waits, and the calls keep their order."""
+    db = {"system": system, "nodes": 1, "capacity": 8_000, "latency": {"read": "1 ms", "contention": 0}}
+
+    def p99(pool):
+        plan = eight_cores(app=({"rate": 7_600}, pool)).replace(**{"stores.db": db})
+        return SystemState(plan.system).response("app").quantile(0.99)
+
+    assert p99(10) == pytest.approx(p99(None), rel=0.02)
+
+
 @pytest.mark.parametrize("pool", [8, 9, 16])
 @pytest.mark.parametrize("rare_pool", [None, 20])
 @pytest.mark.parametrize("target", [{}, pytest.param({"p99": "100 ms"}, marks=pytest.mark.slow)])

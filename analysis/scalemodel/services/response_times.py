@@ -159,8 +159,7 @@ class ResponseTimes:
             if copies_per_pool > 1 and outcome.failed is None and outcome.served.any():  # they may wait for each other
                 outcome = Outcome(last_of_group(queue, holding_time, outcome.served, NO_DELAY, copies_per_pool))
                 copies = math.ceil(copies / copies_per_pool)
-            store_wait = self.wait(part) if part.rules is None else NEVER
-            outcome = outcome.delayed_by(added_wait(load, queue.wait(holding_time), store_wait, self.width))
+            outcome = outcome.delayed_by(added_wait(load, queue.wait(holding_time), self.worker_wait(part), self.width))
         outcome = all_of_identical(outcome, copies) if copies > 1 else outcome
         if loads and outcome.failed is None and (last_copy := self._last_at_store(part, call)) is not None:
             return no_faster_than(outcome, last_copy)  # a pool spreads the copies, but the store still serves them all
