@@ -187,6 +187,26 @@ def test_a_pool_does_not_hide_the_contention_from_a_response():
     assert p99(80).quantile(0.99) == pytest.approx(p99(None).quantile(0.99), rel=0.06)
 
 
+def contended(load, pool, contention):
+    db = {"read": "1 ms", "contention": contention}
+    return eight_cores(app=(load, pool)).replace(**{"stores.db.latency": db})
+
+
+@pytest.mark.parametrize(("contention", "pool", "busy"), [(3, 8, 12), (3, 11, 12), (3, 20, 12), (1, 8, 4)])
+def test_a_contention_that_no_queue_explains_holds_connections(contention, pool, busy):
+    """At 50%, a contention of 3 makes 4 ms of 1 ms. Even a single worker would cause a wait of only 1 ms."""
+    answer = contended({"rate": 4_000}, pool, contention).evaluate()
+    assert shares(answer)["app", "pool"] == pytest.approx(busy / pool, rel=0.02)
+    assert answer.holds == (pool > busy)
+
+
+@pytest.mark.slow
+def test_users_wait_for_the_connections_of_a_store_that_slows_down():
+    """Eight connections serve ρ × 8,000 calls/s, where ρ × (1 + 2ρ / (1 − ρ)) = 1."""
+    state = SystemState(contended({"users": 5_000, "think_time": "1 s"}, 8, 3).system)
+    assert state.requests["app"] == pytest.approx((math.sqrt(2) - 1) * 8_000, rel=0.04)
+
+
 # ---- a real server
 
 RECORDED_RATES = [

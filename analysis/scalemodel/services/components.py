@@ -216,6 +216,9 @@ class ClusterRules(Rules, Protocol):
     def idle_latencies(self, lost: tuple[Level, ...]) -> tuple[Latency, Latency]:
         """Return the latency of a read and of a write without queueing."""
 
+    def slowdowns(self, reads: float, writes: float, lost: tuple[Level, ...]) -> tuple[float, float]:
+        """Return the mean seconds that a load adds to the `idle_latencies`, beyond any wait for a worker."""
+
     def any_key_down(self, keys: int, write: bool) -> float:
         """Return the probability that a read or write of any of some keys fails. What they share counts once."""
 

@@ -2,7 +2,7 @@
 
 A call holds its connection for the idle latency of the store, and for its wait for a worker. The pools themselves limit
 that wait: no more calls are ahead than there are connections. So a connection per worker can use the whole capacity.
-A store's contention does not count, because it describes the same wait for callers whom nothing limits.
+A store's contention describes the same wait for callers whom nothing limits, so only what no queue explains counts.
 """
 
 import math
@@ -68,13 +68,13 @@ class PoolLoad(NamedTuple):
 def pool_loads(
     system: System, arrivals: Mapping[str, Arrivals], nodes: Mapping[str, int], lost: tuple[Level, ...]
 ) -> dict[PoolName, PoolLoad]:
-    """Return the load of each pool and pooler that receives calls, if the stores had their idle latency."""
+    """Return the load of each pool and pooler that receives calls, if no call waited for a worker."""
     loads: dict[PoolName, PoolLoad] = {}
     for store in system.parts.values() if system.has_pools else ():
         callers = [part for part in system.parts.values() if store.name in part.pools]
         if not callers and store.server.pooler is None:
             continue
-        flows = flows_to(store, arrivals[store.name], lost)
+        flows = _slowed_flows(store, arrivals[store.name], lost)
         groups = [
             (
                 caller.name,
@@ -89,6 +89,18 @@ def pool_loads(
             if own_flows and pools.processes and nodes[store.name]:
                 loads[owner, store.name] = _pool_load(owner, store, pools, own_flows, nodes[store.name], lost)
     return loads
+
+
+def _slowed_flows(store: Part, calls: Arrivals, lost: tuple[Level, ...]) -> list[CallFlow]:
+    """Return the calls to a store with their latencies at its load, without their wait for a worker."""
+    flows = flows_to(store, calls, lost)
+    if not isinstance(store.rules, ClusterRules):
+        return flows
+    added = store.rules.slowdowns(calls.rate - calls.writes, calls.writes, lost)
+    return [
+        flow._replace(latency=flow.latency + Constant(added[flow.write])) if added[flow.write] else flow
+        for flow in flows
+    ]
 
 
 def _from_its_region(flow: CallFlow, store: Part, lost: tuple[Level, ...]) -> CallFlow:

@@ -316,18 +316,22 @@ class SimulationTables:
                     row["occupied"] = workers.occupied
                     latency = workers.latency
                 if latency is not None and latency.mean():
-                    row["holding"] = self._idle_holding_seconds(store, operation.call) / latency.mean()
+                    row["holding"] = self._holding_seconds(store, operation.call) / latency.mean()
             if latency is not None:
                 row["work"] = len(latencies)
                 latencies.append(latency)
         return operations, latencies, np.array(time_maps, float).reshape(-1, 2, len(LATE_SHARES))
 
-    def _idle_holding_seconds(self, store: Part, call: Call) -> float:
-        """Return the mean time for which a call holds a connection to an idle store; 0 if that is its whole latency."""
+    def _holding_seconds(self, store: Part, call: Call) -> float:
+        """Return the mean time for which a call holds a connection without a wait; 0 if that is its whole latency."""
         if not isinstance(store.rules, ClusterRules) or all(name != store.name for _, name in self.connection_pools):
             return 0.0
-        latency = call.latency or store.rules.idle_latencies(self.network.lost)[call.write]
-        return latency.mean() + store.rules.detours(call._region, self.network.lost)[call.write]
+        lost = self.network.lost
+        calls = self.arrivals[store.name]
+        share = self._random_shares[store.name]
+        latency = call.latency or store.rules.idle_latencies(lost)[call.write]
+        slowdowns = store.rules.slowdowns(share * (calls.rate - calls.writes), share * calls.writes, lost)
+        return latency.mean() + slowdowns[call.write] + store.rules.detours(call._region, lost)[call.write]
 
     def initial_state(self, seed: int, requests_per_pause: int, max_jobs: int = MAX_JOBS) -> kernels.System:
         """Return the state in which a run starts. The kernel pauses whenever some requests have finished."""

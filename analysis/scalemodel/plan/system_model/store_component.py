@@ -10,6 +10,7 @@ import numpy as np
 
 from ..._base.array_cache import array_cache
 from ...capacity.cluster_latency import Smooth
+from ...capacity.load_curve import UTILISATION_AT_BOUND, stretch
 from ...latency import Histogram, Latency
 from ...services.components import (
     FULL,
@@ -56,6 +57,9 @@ IDLE_READ_RATE = 1e-9
 
 NEARLY_FULL = 0.9
 """Utilisation from which a store with a quorum may leave calls unanswered, although it is not full."""
+
+QUEUE_CONTENTION = 1.0
+"""The contention of a queue for a single worker (M/M/1). Queues for more workers have less."""
 
 HISTOGRAM_BUCKETS = 200
 """Resolution of a store's latency distribution."""
@@ -144,6 +148,18 @@ class StoreRules(ClusterRules):
     def idle_latencies(self, lost: tuple[Level, ...]) -> tuple[Latency, Latency]:
         """Return the latency of a read and of a write without queueing, including the wait for other replicas."""
         return _idle_latencies(self, lost)
+
+    def slowdowns(self, reads: float, writes: float, lost: tuple[Level, ...]) -> tuple[float, float]:
+        """Return the mean seconds that the contention which no queue explains adds to a read and to a write."""
+        latency = self.design.latency
+        if latency.contention <= QUEUE_CONTENTION or latency.read is None:
+            return 0.0, 0.0
+        utilisation = self.burst_utilisation(reads, writes, lost) if not _is_wiped_out(self, lost) else math.inf
+        if utilisation >= FULL:  # an overloaded store is judged by itself
+            return 0.0, 0.0
+        utilisation *= UTILISATION_AT_BOUND if self.design.node.has_lower_bound else 1.0
+        growth = max(float(stretch(latency.contention - QUEUE_CONTENTION, utilisation)) - latency._observed_stretch, 0)
+        return growth * latency.read.mean(), growth * (latency.write or latency.read).mean()
 
     def on_busiest_node(self, reads: float, writes: float, lost: tuple[Level, ...]) -> float:
         """Return the busiest node's part of an amount that is spread like the reads, plus one like the writes."""
