@@ -146,6 +146,12 @@ def test_a_rare_caller_does_not_fill_the_pool_of_another(pool, rare_pool, target
     )
 
 
+def test_each_shard_has_its_own_pool_and_its_own_queue():
+    shards = {"nodes": 3, "workers": 8, "latency": "1 ms", "routing": "key"}
+    state = SystemState(plan_of({"nodes": 1, "capacity": 50_000, "pool": 16}, shards, rate=3 * 6_400).system)
+    assert state.pool("app") == pytest.approx(6.4 * (1 + erlang_wait(8, 0.8) * (1 - 0.8**8)) / 16, rel=0.01)
+
+
 def test_a_caller_without_a_pool_adds_to_the_wait():
     answer = eight_cores(app=({"rate": 3_200}, 30), batch=({"rate": 3_200}, None)).evaluate()
     assert shares(answer)["app", "pool"] == pytest.approx(3.2 * (1 + erlang_wait(8, 0.8)) / 30, rel=0.01)
@@ -198,6 +204,30 @@ def test_a_contention_that_no_queue_explains_holds_connections(contention, pool,
     answer = contended({"rate": 4_000}, pool, contention).evaluate()
     assert shares(answer)["app", "pool"] == pytest.approx(busy / pool, rel=0.02)
     assert answer.holds == (pool > busy)
+
+
+def test_a_write_slows_down_in_proportion_to_its_own_latency():
+    plan = contended({"rate": 2_000}, 40, 4).replace(**{"stores.db.latency.write": "3 ms"})
+    state = SystemState(plan.replace(**{"requests.app.calls": ["db.write"]}).system)
+    assert state.pool("app") == pytest.approx(2_000 * 0.003 * (1 + 3 * 0.25 / 0.75) / 40, rel=0.01)
+
+
+def test_a_store_at_half_of_a_lower_bound_slows_down_as_if_a_quarter_were_busy():
+    plan = contended({"rate": 4_000}, 40, 4).replace(**{"stores.db.capacity_is_lower_bound": True})
+    assert SystemState(plan.system).pool("app") == pytest.approx(4 * (1 + 3 * 0.25 / 0.75) / 40, rel=0.01)
+
+
+def test_an_observed_latency_does_not_slow_down_again(tmp_path):
+    def share(contention):
+        path = tmp_path / f"{contention}.toml"
+        observed = 'observed = { nodes = 1, rate = 4_000, cpu = "50%", read_p99 = "18 ms" }'
+        plan = f'system = "postgresql"\nworkload = {{ rate = 4_000, read_fraction = 1 }}\n{observed}'
+        path.write_text(f"{plan}\ncluster.nodes = 1\nlatency.contention = {contention}", "utf-8")
+        return SystemState(eight_cores(app=({"rate": 4_000}, 50)).replace(**{"stores.db": str(path)}).system).pool(
+            "app"
+        )
+
+    assert share(3) == pytest.approx(share(1), rel=0.02)
 
 
 @pytest.mark.slow
