@@ -123,6 +123,21 @@ def test_threads_and_connections_are_held_during_a_round_trip(store, key, second
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("store", [POSTGRES, POSTGRES | {"regions": [US]}], ids=["two regions", "one region"])
+def test_the_simulation_holds_a_connection_during_a_round_trip(store):
+    components = simulate(plan_of(store, web={"pool": 16}).system, calls=1e5, progress=False).components
+    assert components["pool"].max() == pytest.approx(500 * (0.001 + TRIP) / (3 * 16), rel=0.05)
+
+
+@pytest.mark.slow
+def test_remote_users_get_one_call_per_round_trip_from_each_connection():
+    users = {"users": 4_000, "think_time": "1 s", "service": "web", "calls": ["db"]}
+    plan = Plan.of(requests={"page": users}, services={"web": WEB | {"pool": 16}}, stores={"db": POSTGRES}, **REGIONS)
+    rate = 3 * 16 / (0.001 + TRIP)
+    assert SystemState(plan.system).response("page").quantile(0.5) == pytest.approx(2_000 / rate - 1, rel=0.05)
+
+
+@pytest.mark.slow
 def test_the_advice_has_enough_threads_for_the_remote_region():
     plan = plan_of(POSTGRES, ["db"] * 3, web={"threads": 16})
     verdict = plan.evaluate()

@@ -306,17 +306,20 @@ class SimulationTables:
                 random_share = self._random_shares[store.name]
                 latency = store_latency(store, calls, self.network.lost, operation.call, random_share)
                 row["nodes"] *= latency is not None
+                holding_seconds = 0.0 if latency is None else self._holding_seconds(store, operation.call)
                 if latency is not None and (workers := self._store_workers(store)) is not None:
                     if operation.call.latency is not None and operation.call.latency.mean():
                         workers = replace(workers, latency=operation.call.latency)
                     utilisation = random_share * calls.rate / workers.nodes / workers.node_rate
-                    queue_times, response_times, row["included_wait"] = time_map(workers, utilisation, latency)
+                    times = time_map(workers, utilisation, latency)
+                    row["included_wait"] = times.included_wait
                     row["time_map"] = len(time_maps)
-                    time_maps.append((queue_times, response_times))
+                    time_maps.append((times.queue_times, times.response_times))
                     row["occupied"] = workers.occupied
                     latency = workers.latency
-                if latency is not None and latency.mean():
-                    row["holding"] = self._holding_seconds(store, operation.call) / latency.mean()
+                    row["holding"] = holding_seconds and holding_seconds / times.mean_without_wait(latency)
+                elif latency is not None and holding_seconds:
+                    row["holding"] = holding_seconds / latency.mean()
             if latency is not None:
                 row["work"] = len(latencies)
                 latencies.append(latency)

@@ -13,6 +13,7 @@ from .._base.arrays import Floats
 from ..capacity.load_curve import LoadCurve
 from ..capacity.waiting import waiting_tail
 from ..latency import Latency
+from ._kernels.requests import mapped
 from .components import Part
 
 LATE_SHARES = np.concatenate([[0.999, 0.99], np.linspace(0.95, 0.1, 18), np.geomspace(0.07, 1e-4, 16)])
@@ -21,6 +22,7 @@ LATE_SHARES = np.concatenate([[0.999, 0.99], np.linspace(0.95, 0.1, 18), np.geom
 RARE_WAIT_SHARE = 1e-3
 """A wait that a smaller share of random arrivals has is not included in the store's latency."""
 
+_MEAN_EDGES = np.append(np.linspace(1, 0.1, 46), np.geomspace(0.09, 1e-6, 60))  # the shares of slower calls
 _TIMES = np.geomspace(1e-4, 1e5, 1000)  # as multiples of the mean latency
 _COARSE_STEP = 32
 """The coarse pass tries one in this many times. Near the square root of their number, both passes are shortest."""
@@ -32,6 +34,12 @@ class TimeMap(NamedTuple):
     queue_times: Floats
     response_times: Floats
     included_wait: float
+
+    def mean_without_wait(self, work: Latency) -> float:
+        """Return the mean response time of the calls that find a free worker."""
+        maps = np.array([[self.queue_times, self.response_times]])
+        times = np.asarray(work.quantile(1 - (_MEAN_EDGES[1:] + _MEAN_EDGES[:-1]) / 2))
+        return float(np.average([mapped(maps, 0, time) for time in times], weights=-np.diff(_MEAN_EDGES)))
 
 
 def time_map(workers: Part, utilisation: float, latency: Latency) -> TimeMap:

@@ -62,8 +62,8 @@ OPERATION = _record(
 - work: the quantile table of its own work; -1 if it needs no node.
 - occupied: the time for which a job occupies a worker, as a multiple of its own work.
 - time_map, included_wait: for a store with its own rules, see `store_times`; -1 for other components.
-- holding: the multiple of its own work for which a call holds its connection, besides its wait for a worker. See
-  `pools` for the contention of a store. With 0, the call holds the connection until its response.
+- holding: a call holds its connection during its wait for a worker, and for this multiple of the response time that
+  it would have without that wait, see `pools`. With 0, the call holds the connection until its response.
 - is_pool: whether the operation takes a connection of a pool.
 - fill: the operation that starts after the response to a miss, and for which nobody waits; -1 for none.
 - trip: the round trip to the region of the component. A job makes it before it arrives.
@@ -260,7 +260,8 @@ def book(system, now, one):
     part.waited += wait
     included_wait = min(wait, operation.included_wait)
     response = mapped(system[0].time_maps, operation.time_map, included_wait + seconds) + wait - included_wait
-    responds(system, now + response, one, now + wait + operation.holding * seconds)
+    held = operation.holding * mapped(system[0].time_maps, operation.time_map, seconds) if operation.holding else 0.0
+    responds(system, now + response, one, now + wait + held)
 
 
 @in_loop
