@@ -147,8 +147,8 @@ def test_a_rare_caller_does_not_fill_the_pool_of_another(pool, rare_pool, target
 
 
 def test_each_shard_has_its_own_pool_and_its_own_queue():
-    shards = {"nodes": 3, "workers": 8, "latency": "1 ms", "routing": "key"}
-    state = SystemState(plan_of({"nodes": 1, "capacity": 50_000, "pool": 16}, shards, rate=3 * 6_400).system)
+    shards = {"nodes": 3, "workers": 8, "latency": "1 ms"}
+    state = SystemState(plan_of(APP | {"nodes": 1, "capacity": 50_000, "pool": 16}, shards, rate=3 * 6_400).system)
     assert state.pool("app") == pytest.approx(6.4 * (1 + erlang_wait(8, 0.8) * (1 - 0.8**8)) / 16, rel=0.01)
 
 

@@ -317,7 +317,11 @@ class SimulationTables:
                     time_maps.append((times.queue_times, times.response_times))
                     row["occupied"] = workers.occupied
                     latency = workers.latency
-                    row["holding"] = holding_seconds and holding_seconds / times.mean_without_wait(latency)
+                    if holding_seconds:
+                        idle_latency = store_latency(store, calls, self.network.lost, operation.call, load_share=0.0)
+                        idle_times = time_map(workers, 0.0, idle_latency or latency)
+                        time_maps.append((idle_times.queue_times, idle_times.response_times))
+                        row["holding"] = holding_seconds / idle_times.mean_without_wait(latency)
                 elif latency is not None and holding_seconds:
                     row["holding"] = holding_seconds / latency.mean()
             if latency is not None:

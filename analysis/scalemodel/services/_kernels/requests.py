@@ -62,8 +62,9 @@ OPERATION = _record(
 - work: the quantile table of its own work; -1 if it needs no node.
 - occupied: the time for which a job occupies a worker, as a multiple of its own work.
 - time_map, included_wait: for a store with its own rules, see `store_times`; -1 for other components.
-- holding: a call holds its connection during its wait for a worker, and for this multiple of the response time that
-  it would have without that wait, see `pools`. With 0, the call holds the connection until its response.
+- holding: a call holds its connection during its wait for a worker, and for this multiple of its own work, see
+  `pools`. With a time map, the next map first turns that work into the response time of an idle store. With 0, the
+  call holds the connection until its response.
 - is_pool: whether the operation takes a connection of a pool.
 - fill: the operation that starts after the response to a miss, and for which nobody waits; -1 for none.
 - trip: the round trip to the region of the component. A job makes it before it arrives.
@@ -260,8 +261,8 @@ def book(system, now, one):
     part.waited += wait
     included_wait = min(wait, operation.included_wait)
     response = mapped(system[0].time_maps, operation.time_map, included_wait + seconds) + wait - included_wait
-    held = operation.holding * mapped(system[0].time_maps, operation.time_map, seconds) if operation.holding else 0.0
-    responds(system, now + response, one, now + wait + held)
+    idle_response = mapped(system[0].time_maps, operation.time_map + 1, seconds) if operation.holding else 0.0
+    responds(system, now + response, one, now + wait + operation.holding * idle_response)
 
 
 @in_loop
