@@ -8,6 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from reference import availability as reference
 
+from scalemodel import Plan
 from scalemodel.availability import (
     Dependency,
     Failures,
@@ -379,6 +380,16 @@ def test_invalid_input_is_rejected(call, words):
 def test_invalid_types_are_rejected(call):
     with pytest.raises(TypeError, match=r"must be|give"):
         call()
+
+
+def test_the_default_downtime_is_that_of_a_plan():
+    """Two of three zones, each of which has its node down for 1 - 0.995 * 0.9999 of the time: 41 minutes per year."""
+    cluster = in_zones(1, 1, 1)
+    down = 1 - 0.995 * 0.9999
+    found = unavailability(majority(nodes_of(cluster)), cluster)
+    assert found.both == pytest.approx(3 * down**2 - 2 * down**3)
+    plan = Plan.of(workload={"rate": 100}, cluster={"nodes": 3, "zones": 3, "capacity": 1000})
+    assert found.both == pytest.approx(1 - plan.evaluate().availability)
 
 
 def test_results_can_be_displayed():

@@ -72,7 +72,7 @@ def key_downtimes(
         The locations of the placement's nodes.
     failures : Failures, float, str or mapping, optional
         As for `unavailability`, but with one probability for all nodes, and without maintenance. By default, nodes are
-        down with 1e-3 and zones with 1e-4.
+        down with 5e-3 and zones with 1e-4.
     needed : int, optional
         The replicas of a key that must be up. By default, a majority.
     page_reads : int

@@ -1,5 +1,6 @@
 """The defaults common to all stores: a quorum store with three replicas, like Dynamo."""
 
+from ..failures import USUAL_NODE, USUAL_ZONE
 from .rules import ASSUMED, Rule
 from .service_terms import AWS_TRAFFIC_RULE
 from .store import Store
@@ -45,7 +46,7 @@ CUSTOM = Store(
         ),
         Rule(
             "risks.down",
-            {"node": 0.005, "zone": 0.0001},
+            {"node": USUAL_NODE, "zone": USUAL_ZONE},
             "AWS's SLA promises 99.5% uptime for a single instance; 99.99% is assumed for a zone",
             "https://aws.amazon.com/rds/sla/ and https://aws.amazon.com/compute/sla/historical/",
         ),

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import MISSING, fields
 
-from scalemodel.failures import FAILOVERS_PER_YEAR, USUAL_NODE, USUAL_ZONE
+from scalemodel.failures import FAILOVERS_PER_YEAR, USUAL_ZONE
 from scalemodel.plan.file import models_in
 from scalemodel.plan.file.tables.components import (
     CacheComponentTable,
@@ -13,7 +13,7 @@ from scalemodel.plan.file.tables.components import (
     ScaleTable,
     ServiceTable,
 )
-from scalemodel.plan.file.tables.system_tables import RequestTable, SystemTables
+from scalemodel.plan.file.tables.system_tables import SERVICE_NODE_DOWN, RequestTable, SystemTables
 from scalemodel.plan.file.tables.vendor_queues import VENDOR_KEYS, VendorQueueTable
 from scalemodel.stores import QUEUES
 from scalemodel.stores.queues import Brokers, VendorQueue
@@ -39,7 +39,7 @@ SETTINGS = ("workload", "targets", "risks", "explore")
 """The tables that apply to all components."""
 
 DEFAULTS = {
-    "risks.down.node": default_text(USUAL_NODE, "share"),
+    "risks.down.node": default_text(SERVICE_NODE_DOWN, "share"),
     "risks.down.zone": default_text(USUAL_ZONE, "share"),
     "risks.failovers_per_year": default_text(FAILOVERS_PER_YEAR, "number"),
 }

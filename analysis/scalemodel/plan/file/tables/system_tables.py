@@ -8,7 +8,7 @@ from pydantic import AfterValidator, ConfigDict, Discriminator, Field, Tag
 
 from ...._base.mapping import FrozenMapping
 from ....errors import InputError
-from ....failures import USUAL_NODE, USUAL_ZONE
+from ....failures import USUAL_ZONE
 from ....services.components import Level, Part, Regions, Request, System
 from ....services.passed_keys import with_passed_keys
 from ....services.queue_rules import QueueRules
@@ -32,6 +32,9 @@ from .timeline import DataHistoryTable, Date, HistoryTable, Months, Timeline
 from .tolerated import Tolerated
 from .values import KEY_PLACEHOLDER, Count, Down, Growth, Price, Share, StrictTable, TextOrData, Times, Whole, Within
 from .vendor_queues import VendorQueueTable
+
+SERVICE_NODE_DOWN = 1e-3
+"""Default unavailability of a node in a system. A store that names its `system` has the default of that store."""
 
 
 class RequestTable(TargetKeys):
@@ -108,7 +111,7 @@ class SystemRisksTable(StrictTable):
     @property
     def all_down(self) -> dict[str, float]:
         """The probabilities of being down, with defaults filled in."""
-        return {"node": USUAL_NODE, "zone": USUAL_ZONE} | dict(self.down)
+        return {"node": SERVICE_NODE_DOWN, "zone": USUAL_ZONE} | dict(self.down)
 
 
 def _queue_table_name(table: Any) -> str:
