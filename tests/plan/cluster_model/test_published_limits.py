@@ -89,15 +89,25 @@ def test_keyspaces_refuses_the_levels_that_it_lacks(level):
     assert Plan.of(system="keyspaces", workload=LIGHT_LOAD, consistency={"reads": "ONE"}).evaluate().holds
 
 
-@pytest.mark.parametrize("levels", [{"reads": "QUORUM"}, {"reads": "ONE", "writes": "all"}, "QUORUM"])
-def test_a_move_to_keyspaces_leaves_these_levels_behind(levels):
+@pytest.mark.parametrize(
+    ("levels", "reads"), [({"reads": "QUORUM"}, None), ({"reads": "ONE", "writes": "all"}, "ONE"), ("QUORUM", None)]
+)
+def test_a_move_to_keyspaces_leaves_only_these_levels_behind(levels, reads):
     cluster = {"nodes": 6, "machine": "i4i.xlarge"}
     plan = Plan.of(system="cassandra", workload=LIGHT_LOAD, cluster=cluster, consistency=levels)
     moved = plan.replace(system="keyspaces")
-    assert moved.value("consistency") is None
+    assert (moved.value("consistency.reads"), moved.value("consistency.writes")) == (reads, None)
     assert moved.evaluate().holds
     with pytest.raises(InputError, match="LOCAL_QUORUM"):
         plan.replace(system="keyspaces", consistency={"reads": "QUORUM"})
+
+
+def test_a_table_also_leaves_only_a_rejected_level_behind():
+    tables = {"carts": {"share": 0.5, "consistency": {"reads": "ONE", "writes": "ALL"}}, "users": {"share": 0.5}}
+    plan = Plan.of(
+        system="cassandra", workload=LIGHT_LOAD, cluster={"nodes": 6, "machine": "i4i.xlarge"}, tables=tables
+    )
+    assert plan.replace(system="keyspaces").value("tables.carts.consistency") == {"reads": "ONE"}
 
 
 @pytest.mark.parametrize(("nodes", "holds"), [(60, True), (61, False)])
