@@ -240,6 +240,6 @@ def test_a_default_cpu_cost_that_decides_is_named_once():
         return plan("cassandra", rate, 0.5, 10**6, "1 kB", 9, "i4i.2xlarge", **cluster).evaluate()
 
     assert "observed.cpu" in answer(60_000).verdict
-    assert " ".join(str(answer(60_000)).split()).count("Measure the CPU time per request") == 1
+    assert str(answer(60_000)).count("observed.cpu") == 1
     assert "observed.cpu" not in answer(1000).verdict
     assert "observed.cpu" not in str(answer(60_000, capacity=40_000)) + str(answer(60_000, cpu={"read": "200 us"}))

@@ -290,3 +290,11 @@ def test_a_confirmed_pass_holds_at_each_adverse_end_and_no_other_does(seed):
         assert set(verdict.to_dict()["keys_to_state"].values()) == {None}
     else:
         assert not verdict
+
+
+@pytest.mark.parametrize("text", [ON_A_VOLUME, QUIET_READING, OTHER_FAMILY], ids=["volume", "quiet", "other family"])
+def test_each_key_to_state_is_named_once(tmp_path, text):
+    path = written(tmp_path, text)
+    verdict = read_plan(path).evaluate()
+    for key in verdict.to_dict()["keys_to_state"]:
+        assert [output.count(key) for output in (str(verdict), verdict.verdict, check(path).output)] == [1, 1, 1]

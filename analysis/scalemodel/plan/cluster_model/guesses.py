@@ -112,7 +112,7 @@ class Guess(NamedTuple):
     default, range : str
         For the manual.
     measure : str
-        Where to read the true value, as an imperative sentence. It offers no value, which could be pasted.
+        Where to read the true value. It offers none, which could be pasted.
     premise : str
         The assumed value, as it follows "This assumes". The value in use replaces ``{}``.
     questions : tuple of str
@@ -146,8 +146,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="that of the store",
         range=f"÷{CPU_UNCERTAINTY:g} to ×{CPU_UNCERTAINTY:g}, or ×{SQL_CPU_UNCERTAINTY:g} for PostgreSQL, MySQL and "
         "Aurora; see below once it is observed",
-        measure="Read the CPU of the busiest node into observed.cpu, or set cluster.cpu or cluster.capacity from "
-        "`scalemodel bench`.",
+        measure="Read the CPU of the busiest node at the peak, or take cluster.cpu from `scalemodel bench`.",
         premise="the store's default CPU time ({})",
         questions=("hot-keys", "recovery"),
     ),
@@ -157,7 +156,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="observed.cpu",
         default="with `cluster.capacity_is_lower_bound`, the highest load that a node has served",
         range="any higher capacity",
-        measure="Run `scalemodel fit` on a test with more load, or read the CPU of the busiest node into observed.cpu.",
+        measure="Run `scalemodel fit` on a test with more load, or read the CPU of the busiest node.",
         premise="a capacity of {}, which is only a lower bound",
     ),
     "hit_ratio": Guess(
@@ -167,8 +166,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="Che's approximation. Once it is observed: an empirical rule for other cache sizes",
         range=f"{TYPICAL_HIT_RATIO:.0%} in a cluster that was observed with a cache. Once it is observed: the error "
         "range of that rule",
-        measure="Read the hit ratio of the running cache into observed.hits, or record the requested keys for "
-        "workload.trace.",
+        measure="Read the hit ratio of the running cache, or record the requested keys for workload.trace.",
         premise="a hit ratio from a formula",
         questions=("cache-size", "cold-cache"),
     ),
@@ -178,7 +176,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="cluster.iops",
         default="what a volume includes without surcharge",
         range="up to the most that the machine allows; down to the reading, if that exceeds the default",
-        measure="Copy cluster.iops and cluster.disk_bandwidth from the settings of the volume.",
+        measure="Copy the speeds from the settings of the volume.",
         premise="a volume with {}",
         is_plural=True,
         verb="Look up",
@@ -190,7 +188,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default=f"the misses of a page cache with {PAGE_CACHE_SHARE:.0%} of the memory, capped by an observation",
         range=f"a page cache that is {PAGE_CACHE_UNCERTAINTY:.0%} smaller, or as much larger with skewed keys; "
         "up to a fully busy disk at the observed load",
-        measure="Read the IOPS of the busiest node into observed.iops.",
+        measure="Read the IOPS of the busiest node at the peak.",
         premise="{}",
         is_plural=True,
     ),
@@ -200,7 +198,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="workload.alpha",
         default="uniform",
         range=f"up to a Zipf exponent of {SKEWED_ALPHA:g}",
-        measure="Record the requested keys for workload.trace, or set workload.alpha to their Zipf exponent.",
+        measure="Record the requested keys for workload.trace, or fit their Zipf exponent.",
         premise="equally popular keys",
         questions=("load-balance", "hot-keys", "cache-size", "cold-cache"),
     ),
@@ -211,8 +209,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="that of the store. The latency of writes is assumed until it is stated or observed at the plan's "
         "write level",
         range=f"÷{LATENCY_UNCERTAINTY:g} to ×{LATENCY_UNCERTAINTY:g}",
-        measure="Read the p99 that clients see into observed.read_p99 and write_p99, or set [latency] from a load "
-        "test.",
+        measure="Run a load test on an idle node, or read the p99 that clients see into [observed].",
         premise="an idle node with {}",
         questions=("tail-latency",),
         affects=("latency", "connections"),  # a call holds its connection for its latency
@@ -232,7 +229,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="latency.contention",
         default="0.5, or 0.1 for Redis and memcached",
         range=f"{CONTENTION_RANGE[0]:g} to {CONTENTION_RANGE[1]:g}, if the latency is observed or stated",
-        measure="Run `scalemodel fit` on a load test with three or more steps, or choose the latency.contention with "
+        measure="Run `scalemodel fit` on a load test with three or more steps, or choose the contention with "
         "which the plan also has the p99 of a quiet hour.",
         premise="a contention of {}",
         questions=("tail-latency",),
@@ -244,7 +241,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="services.NAME.routing",
         default="round robin, by one load balancer in each region",
         range="down to random routing",
-        measure='Set routing to "least", "round robin" or "random". nginx and ALB default to round robin, and a '
+        measure='The routing is "least", "round robin" or "random". nginx and ALB default to round robin, and a '
         "Kubernetes Service picks at random.",
         premise="round-robin routing",
         verb="Look up",
@@ -255,7 +252,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="risks.down",
         default="0.5% of the time for a node",
         range=f"÷{DOWNTIME_IMPROVEMENT:g} (zones ÷{DOWNTIME_UNCERTAINTY:g}) to ×{DOWNTIME_UNCERTAINTY:g}",
-        measure="Set risks.down from your incident records.",
+        measure="Take the downtime from your incident records.",
         premise="a downtime of {}",
         questions=("replicas-and-zones",),
         affects=("availability",),
@@ -266,7 +263,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="risks.failovers_per_year",
         default="24 per year",
         range=f"{FAILOVER_RANGE[0]} to {FAILOVER_RANGE[1]}",
-        measure="Count last year's failovers for risks.failovers_per_year, including planned restarts.",
+        measure="Count last year's failovers, including planned restarts.",
         premise="a failover rate of {}",
         questions=("replicas-and-zones",),
         verb="Look up",
@@ -322,7 +319,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="workload.history.burst",
         default="1, in a history with averages of a day or more",
         range=f"up to {USUAL_DAILY_PEAK}",
-        measure="Export hourly samples, or set workload.history.burst to the peak of a day over its mean.",
+        measure="Export hourly samples, or divide the peak of a day by its mean.",
         premise="that the load never exceeds the averages of its history",
         affects=ALL_TARGETS,
     ),
@@ -343,7 +340,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="targets.confidence",
         default="the median placement of the hot keys, unless the CPU was observed on these nodes",
         range=f"up to the worst of {PLACEMENT_CONFIDENCE:.0%} of the placements",
-        measure="Set targets.confidence to the share of the placements in which the targets must be met.",
+        measure="The confidence is the share of the placements in which the targets must be met.",
         premise="a typical placement of the hot keys",
         verb="Decide on",
     ),
@@ -466,7 +463,7 @@ class Variation[T]:
         None where the default is that end. An end that can help or harm is both.
     value : str
         The value in use. Empty if the guess applies only to other designs or loads.
-    subject, label, key : str
+    subject, label, key, measure : str
         By default, those of its row.
     components : mapping of str to str
         The components of a system that use the guess, each with its key.
@@ -480,8 +477,8 @@ class Variation[T]:
         Whether the guess moves the availability, because slow requests time out.
     metrics : frozenset of str
         If there are any, the only metrics that the guess affects.
-    premise, measure : str
-        In place of those of its row.
+    premise : str
+        In place of that of its row.
     component_premises : mapping of str to str
         The assumed value of each component, where it can differ between them.
     remeasure : str
@@ -510,7 +507,7 @@ class Variation[T]:
     missing_keys: Mapping[str, tuple[str, ...]] = FrozenMapping({})
 
     def __post_init__(self) -> None:
-        for name in ("subject", "label", "key"):
+        for name in ("subject", "label", "key", "measure"):
             object.__setattr__(self, name, getattr(self, name) or getattr(GUESSES[self.name], name))
 
     @property

@@ -9,13 +9,7 @@ from ..._base.terminal import escaped_lines, wrap
 from ..._io.files import toml_text
 from ..._io.toml import printable
 from ...errors import InputError
-from ..evaluation.estimates.estimate_wording import (
-    confirmation_text,
-    keys_to_state,
-    state_clause,
-    unconfirmed_sentence,
-    verdict_remarks,
-)
+from ..evaluation.estimates.estimate_wording import keys_to_state, state_clause, unconfirmed_sentence, verdict_remarks
 from ..file.inputs.differences import flattened
 from ..file.tables.names import canonical_key
 from ..wording.note import WARNING_KINDS, last_line, of_kind, texts_of
@@ -66,9 +60,8 @@ def _outcome(review: Review) -> str:
 def _paragraphs(review: Review) -> list[str]:
     """Return the reasons to fail before the verdict, which may say that all targets are met."""
     problems = [problem.text for problem in review.problems]
-    confirmation = confirmation_text(review.unconfirmed)
     hints = dict.fromkeys(problem.hint for problem in review.problems)
-    return list(filter(None, [*problems, *hints, *texts_of(review.paragraphs), confirmation, review.error]))
+    return list(filter(None, [*problems, *hints, *texts_of(review.paragraphs), review.error]))
 
 
 def as_text(review: Review) -> str:
@@ -135,7 +128,7 @@ def _annotations(review: Review) -> Iterator[str]:
     if not review.holds:
         yield annotation("error", verdict, line_of(review.path, review.keys))
     if review.unconfirmed:
-        text = joined(unconfirmed_sentence(review.unconfirmed), verdict, confirmation_text(review.unconfirmed))
+        text = joined(unconfirmed_sentence(review.unconfirmed), verdict)
         tables = [key.rpartition(".")[0] for key in keys_to_state(review.unconfirmed)]
         yield annotation("error", text, line_of(review.path, tables))
     for problem in review.problems:

@@ -8,7 +8,6 @@ from ..._planner.checks import largest_failure
 from ..._planner.fix import Fix
 from ..._planner.moves import ALL_MOVES
 from ..evaluation.display.wording import change_text
-from ..evaluation.estimates.estimate_wording import estimate_sentence
 from ..evaluation.figures import headroom_text, percent_text
 from ..file.descriptions.overrides import scaling_notes
 from ..file.inputs.code_wording import drift_notes
@@ -29,18 +28,17 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     decision = evaluation._decision
     keys = (*keys_of(largest_failure(decision.missed).target), *SIZE_KEYS) if decision.missed else ("targets",)
     caveats = evaluation._caveats
-    estimate = Note(estimate_sentence(decision.estimates_beside_finding), "assumed")
     drift = drift_notes(plan._code_links)  # which is shown as a reason to fail
     review = Review(
         path=path,
         holds=evaluation.holds,
-        paragraphs=[Note(evaluation._finding), estimate, *evaluation._after_finding],
+        paragraphs=[Note(evaluation._finding), Note(evaluation._estimate_text, "assumed"), *evaluation._after_finding],
         missed=evaluation._missed_lines,
         keys=keys,
         notes=[*scaling_notes(plan, policy.overrides), *date_notes(version)],
         caveats=[note for note in (*caveats.on_input, *caveats.risks) if note.text not in drift],
         estimates=decision.estimates,
-        assumptions=caveats.notes(decision.estimates),
+        assumptions=caveats.verdict_notes,
     )
     if decision.lead_time_breach and decision.missed and decision.outlook.fails_today:
         review.missed.remove(decision.lead_time_breach)  # the overdue order is the fix

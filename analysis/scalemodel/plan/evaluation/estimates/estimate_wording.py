@@ -40,10 +40,10 @@ def unconfirmed_sentence(unconfirmed: Sequence[Estimate]) -> str:
 
 
 def confirmation_text(unconfirmed: Sequence[Estimate]) -> str:
-    """Say which keys confirm a pass, and where to read them. The text is empty if no fact reverses it."""
-    variations = (estimate.variation for estimate in unconfirmed)
-    measures = dict.fromkeys(variation.measure or GUESSES[variation.name].measure for variation in variations)
-    return joined(f"To confirm the pass, state {listed(keys_to_state(unconfirmed))}.", *measures) if measures else ""
+    """Say where to read the keys that confirm a pass, and name those that `state_clause` only counts."""
+    keys = list(keys_to_state(unconfirmed))
+    other_keys = f"The other keys are {listed(keys[MAX_NAMES_LISTED:])}." if len(keys) > MAX_NAMES_LISTED + 1 else ""
+    return joined(*dict.fromkeys(estimate.variation.measure for estimate in unconfirmed), other_keys)
 
 
 def advice_remarks(estimates: Sequence[Estimate]) -> list[str]:
@@ -77,11 +77,13 @@ def named_estimates(estimates: Sequence[Estimate]) -> list[Estimate]:
     return list({estimate.variation: estimate for estimate in ranked}.values())[:MAX_GUESSES_NAMED]
 
 
-def estimate_sentence(estimates: Sequence[Estimate], *, with_keys: bool = True) -> str:
+def estimate_sentence(
+    estimates: Sequence[Estimate], unconfirmed: Sequence[Estimate] = (), *, with_keys: bool = True
+) -> str:
     """Write the caveat of an answer: the assumed value of a guess, what happens at its end, and what to measure.
 
     The second guess is a detail, unless only that guess makes the advised design miss a target. The text is empty if
-    no guess decides the answer.
+    no guess decides the answer. The first line has the keys of the `unconfirmed` estimates, so they are not repeated.
     """
     named = named_estimates(estimates)
     if not named:
@@ -95,7 +97,9 @@ def estimate_sentence(estimates: Sequence[Estimate], *, with_keys: bool = True) 
         # A short answer leaves out details, but it must still say that the advice can fall short.
         is_only_warning = other.variation in harmful_guesses and first.variation not in harmful_guesses
         sentences.append(text if is_only_warning else Detail(text))
-    return paragraph(*sentences, *_actions(named, with_keys=with_keys))
+    asked_keys = keys_to_state(unconfirmed).keys()
+    unasked = [estimate for estimate in named if not asked_keys >= set(estimate.missing_keys)]
+    return paragraph(*sentences, confirmation_text(unconfirmed), *_actions(unasked, with_keys=with_keys))
 
 
 def _assumption_text(opening: str, estimate: Estimate, estimates: Sequence[Estimate]) -> str:
@@ -137,16 +141,14 @@ def subject_of(estimate: Estimate) -> str:
 
 def guess_note(variation: Variation[Any]) -> Note:
     """Return the note on a guess that is in use: its value, and how to measure it."""
-    guess = GUESSES[variation.name]
     components = list(variation.components)
     label = variation.label + (_of(components) if len(components) > 1 else "")  # the key names a single one
     key = _key_of(variation, components)
     if variation.remeasure:
         action = f"measure {key} {variation.remeasure}"
         return replace(assumed(label, key, variation.value, sentence(action)), action=action)
-    measure = variation.measure or guess.measure
-    advice = joined(measure, "" if key in measure else f"Set {key}.")
-    return assumed(label, key, variation.value, "" if components else advice)  # the advice has the keys of a cluster
+    advice = "" if components else f"{variation.measure} Set {key}."  # the advice has the keys of a cluster
+    return assumed(label, key, variation.value, advice)
 
 
 def _of(components: Sequence[str]) -> str:

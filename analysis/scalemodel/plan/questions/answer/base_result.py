@@ -14,7 +14,12 @@ from ....display import Answer, Shown
 from ...cluster_model.guesses import GUESSES
 from ...cluster_model.state.uncertain_defaults import End, Variation
 from ...cluster_model.wording.notes import hit_ratio_note
-from ...evaluation.estimates.estimate_wording import MAX_GUESSES_NAMED, estimate_sentence, shortfall_clause
+from ...evaluation.estimates.estimate_wording import (
+    MAX_GUESSES_NAMED,
+    estimate_sentence,
+    named_estimates,
+    shortfall_clause,
+)
 from ...evaluation.estimates.estimates import Estimate, one_per_decision
 from ...evaluation.options import Option, Options
 from ...evaluation.verdict import ALL_HINT
@@ -212,7 +217,7 @@ class Result(Shown, OfOneRelease):
         if not self.applies:
             return []
         analysis = self._analysis
-        notes = self._analysis.evaluation._caveats.notes(self._named_guesses, analysis.used_variations)
+        notes = self._analysis.evaluation._caveats.notes(named_estimates(self._named_guesses), analysis.used_variations)
         if not analysis.shows_size:
             notes = used_notes(self._question, notes, analysis.decision)
         notes = of_kind(notes, "assumed", "unchecked")
