@@ -2,6 +2,7 @@
 
 import pytest
 from inline_snapshot import snapshot
+from verdicts import note_texts
 from wording import says
 
 from scalemodel.plan import Plan
@@ -121,11 +122,11 @@ def test_the_availability_of_a_request_gives_a_single_node_replicas_in_other_zon
 
 
 def test_the_sla_for_several_zones_is_not_promised_to_a_single_instance():
-    notes = " ".join(single_node("rds").evaluate()._note_texts)
+    notes = " ".join(note_texts(single_node("rds").evaluate()))
     assert says(notes, snapshot("SLA of {} applies only to nodes in several zones"), "99.95%")
     assert "promises" not in notes
     table = Plan.of(system="dynamodb", workload={"rate": 500}, targets={"availability": "99.9%"})
-    assert "SLA promises 99.99%" in " ".join(table.evaluate()._note_texts)
+    assert "SLA promises 99.99%" in " ".join(note_texts(table.evaluate()))
 
 
 def test_optimize_lists_no_standby_in_the_same_zone():

@@ -4,6 +4,7 @@ import json
 
 import pytest
 from inline_snapshot import snapshot
+from verdicts import note_texts
 from wording import says, starts_with
 
 from scalemodel._planner.checks import without_cost
@@ -283,7 +284,7 @@ def test_replicas_that_more_nodes_would_undo_are_not_proposed():
     assert not plan.replace(replicas=7, nodes=12).evaluate().holds
     assert [option.change for option in answer.options] == [{"placement.replicas": 5, "cluster.zones": 4}]
     assert plan.replace(replicas=5, zones=4, nodes=12).evaluate().holds
-    assert "risks.down" in " ".join(answer._note_texts)
+    assert "risks.down" in " ".join(note_texts(answer))
 
 
 def test_where_failovers_alone_exceed_the_downtime_the_answer_names_their_keys():

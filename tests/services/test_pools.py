@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 from inline_snapshot import snapshot
-from verdicts import advised_change
+from verdicts import advised_change, note_texts
 from wording import says
 
 from scalemodel.latency import Exponential
@@ -462,7 +462,7 @@ def test_a_store_has_the_same_pool_and_connections_in_a_system_as_alone(store):
 def test_an_unknown_limit_is_named_in_the_notes():
     answer = plan_of(APP | {"pool": 400}, DB).evaluate()
     assert answer.holds
-    assert says(answer._note_texts, snapshot("Not checked: connections of db. Set stores.db.max_connections."))
+    assert says(note_texts(answer), snapshot("Not checked: connections of db. Set stores.db.max_connections."))
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ import math
 
 import numpy as np
 import pytest
-from verdicts import advised_change
+from verdicts import advised_change, note_texts
 
 from scalemodel.errors import InputError
 from scalemodel.latency import Constant, Exponential, Gamma, from_percentiles
@@ -121,7 +121,7 @@ def test_the_routing_is_a_guess_that_is_named_only_where_it_decides(keys, is_est
     verdict = api_plan(**keys).evaluate()
     assert verdict.holds
     assert [estimate["default"] for estimate in verdict.to_dict()["estimates"]] == ["routing"] * is_estimate
-    assert ("routing" in " ".join([str(verdict), *verdict._note_texts])) == is_estimate
+    assert ("routing" in " ".join([str(verdict), *note_texts(verdict)])) == is_estimate
 
 
 @pytest.mark.parametrize("table", ["services", "stores", "queues"])

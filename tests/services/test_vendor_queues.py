@@ -4,7 +4,7 @@ import math
 
 import pytest
 from paths import ROOT
-from verdicts import advised_change, failure, missed_targets, overloaded
+from verdicts import advised_change, failure, missed_targets, note_texts, overloaded
 
 from scalemodel.plan import Plan, read_plan
 from scalemodel.services import simulate
@@ -75,9 +75,9 @@ def test_long_retention_fills_disks_at_the_mean_load():
 def test_a_default_bandwidth_is_noted():
     told = "Assumed: 605 MB/s per broker"
     log = {"system": "kafka", "nodes": 3, "partitions": 60, "message": 1000}
-    assert told in " ".join(plan(10, **log).evaluate()._note_texts)
+    assert told in " ".join(note_texts(plan(10, **log).evaluate()))
     for bandwidth in (125e6, 605e6):
-        assert plan(10, **log, bandwidth=bandwidth).evaluate()._note_texts == ()
+        assert note_texts(plan(10, **log, bandwidth=bandwidth).evaluate()) == []
 
 
 def test_partitions_are_a_limit():

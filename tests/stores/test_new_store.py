@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 from asked import plan
+from verdicts import note_texts
 
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.state.connection_load import limit_of
@@ -50,7 +51,7 @@ def test_a_registered_store_gets_its_terms_limit_and_classes():
     assert acme.design.placing.system == "acme-sql"
     assert answer._decision.bill.parts["nodes"] == pytest.approx(2 * 3.0 * system_machine("m6g.large").on_demand, abs=2)
     assert answer._decision.bill.parts["storage"] == pytest.approx(2 * 100 * 0.5 * 12)
-    assert any("99.5%" in note for note in answer._note_texts)
+    assert any("99.5%" in note for note in note_texts(answer))
     assert limit_of(acme.design).connections == 250
     assert not answer.holds
 

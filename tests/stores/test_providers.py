@@ -4,6 +4,7 @@ import math
 
 import pytest
 from click.testing import CliRunner
+from verdicts import note_texts
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
@@ -31,7 +32,7 @@ def test_the_reserve_counts_once():
     evaluation = elasticache("21 GB").evaluate()
     assert evaluation.holds
     assert evaluation.model.fullest_disk == pytest.approx(0.99, abs=0.01)
-    assert not any("vendor advises" in note for note in evaluation._note_texts)
+    assert not any("vendor advises" in note for note in note_texts(evaluation))
 
 
 def test_max_fill_states_another_reserve():
@@ -138,7 +139,7 @@ def test_a_target_above_the_sla_still_has_options():
     assert not evaluation.holds
     fixed = plan.replace(**evaluation.recommended.change).evaluate()
     assert fixed.holds
-    assert any("SLA promises 99.9%, which is below the target" in note for note in fixed._note_texts)
+    assert any("SLA promises 99.9%, which is below the target" in note for note in note_texts(fixed))
 
 
 @pytest.mark.parametrize("system", ["Memorystore for Redis", "Azure Cache for Redis"])
@@ -154,7 +155,7 @@ def test_a_manual_recovery_from_a_lost_region_is_downtime(system):
     evaluation = plan.evaluate()
     assert evaluation.holds
     assert evaluation.availability == pytest.approx(0.995, abs=1e-4)
-    assert not any("no specific rules" in note for note in evaluation._note_texts)
+    assert not any("no specific rules" in note for note in note_texts(evaluation))
     assert not plan.replace(tolerate="region").evaluate().holds
 
 

@@ -366,7 +366,7 @@ def test_a_shared_host_is_named_once(command):
 @pytest.mark.slow
 def test_a_system_names_the_shared_host_of_a_store():
     evaluation = system_with(**{"from": redis_listing(PAIR_ON_ONE_HOST)}).evaluate()
-    for text in (str(evaluation), evaluation.full_text(), " ".join(evaluation._paragraphs)):
+    for text in (str(evaluation), evaluation.full_text(), evaluation.verdict):
         assert " ".join(text.split()).count('Store "db": Several copies') == 1
 
 

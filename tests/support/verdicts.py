@@ -4,6 +4,7 @@ import pytest
 
 from scalemodel.plan.evaluation.json_fields import check_fields
 from scalemodel.plan.system_model.failures import culprits
+from scalemodel.plan.wording.note import texts_of
 
 
 def failure(answer):
@@ -16,6 +17,11 @@ def advised_change(answer):
     """Return the keys of `advice.change` in the JSON: the nodes alone if they are enough, else the recommendation."""
     fix = answer._decision.fix
     return {} if fix is None else dict(fix.change)
+
+
+def note_texts(answer):
+    """Return the notes on the assumptions and limits of the results."""
+    return texts_of(answer._caveats.with_result(answer._result_notes))
 
 
 def check_rows(answer):

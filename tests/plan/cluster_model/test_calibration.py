@@ -4,7 +4,7 @@ import random
 
 import pytest
 from inline_snapshot import snapshot
-from verdicts import advised_change
+from verdicts import advised_change, note_texts
 from wording import says
 
 from scalemodel.plan import Plan, read_plan
@@ -161,7 +161,7 @@ def test_another_store_keeps_only_the_data():
 def test_a_change_that_states_the_capacity_replaces_the_observed_cpu():
     plan = plan_of(CASSANDRA).replace(capacity=23_000)
     assert cpu_of(plan) == pytest.approx(0.2, abs=0.001)
-    assert "observed.cpu is not used" in " ".join(plan.evaluate()._note_texts)
+    assert "observed.cpu is not used" in " ".join(note_texts(plan.evaluate()))
 
 
 @pytest.mark.slow
@@ -288,13 +288,13 @@ def test_a_pass_that_needs_the_cpu_to_fall_with_the_load_is_an_estimate():
 @pytest.mark.slow
 def test_notes_say_what_was_observed_and_what_is_not_measured():
     plan = plan_of(POSTGRESQL)
-    notes = " ".join(plan.evaluate()._note_texts)
+    notes = " ".join(note_texts(plan.evaluate()))
     assert says(notes, snapshot("Observed design: {} requests/s on {} nodes of r6i.2xlarge"), "12k", 3)
     assert "observed.cpu" not in notes
     assert "cluster.cpu" not in [default.key for default in plan.assumed]
     other_family = plan.replace(machine="r6g.4xlarge", alpha=0.9)
     assert cpu_of(other_family) == pytest.approx(0.225)
-    notes = " ".join(other_family.evaluate()._note_texts)
+    notes = " ".join(note_texts(other_family.evaluate()))
     assert says(notes, snapshot("a vCPU is as fast as an observed one"))
 
 

@@ -103,7 +103,7 @@ def test_a_move_to_keyspaces_leaves_only_these_levels_behind(levels, reads):
 
 
 def test_a_table_also_leaves_only_a_rejected_level_behind():
-    tables = {"carts": {"share": 0.5, "consistency": {"reads": "ONE", "writes": "ALL"}}, "users": {"share": 0.5}}
+    tables = {"carts": {"share": 0.5, "consistency": {"reads": "ONE", "writes": "ALL"}}}
     plan = Plan.of(
         system="cassandra", workload=LIGHT_LOAD, cluster={"nodes": 6, "machine": "i4i.xlarge"}, tables=tables
     )

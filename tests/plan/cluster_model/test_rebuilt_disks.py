@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 from inline_snapshot import snapshot
 from scipy.optimize import linprog
+from verdicts import note_texts
 from wording import says, starts_with
 
 from scalemodel.plan import Plan
@@ -41,7 +42,7 @@ def test_the_other_node_of_the_zone_needs_room_for_a_lost_node(system):
     assert says(evaluation._finding, snapshot("rebuilds a lost node"))
     larger = plan(system, nodes=9).evaluate()
     assert larger.holds
-    assert any("rebuilds a lost node" in note for note in larger._note_texts)
+    assert any("rebuilds a lost node" in note for note in note_texts(larger))
 
 
 def test_without_tolerate_it_is_a_warning():

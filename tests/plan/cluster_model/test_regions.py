@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 from inline_snapshot import snapshot
 from small_plans import even, orders
+from verdicts import note_texts
 from wording import says
 
 from scalemodel.plan import Model, Plan, Targets, evaluate
@@ -201,7 +202,7 @@ def test_the_assumed_leader_region_is_reported():
     trips = [{"between": ["a", "b"], "seconds": 0.01}]
     cluster = {"regions": {"a": 3, "b": 3}, "capacity": 10_000, "round_trips": trips}
     for system, said in (("kafka", True), ("etcd", False)):
-        notes = Plan.of(system=system, workload={"rate": 100}, cluster=cluster).evaluate()._note_texts
+        notes = note_texts(Plan.of(system=system, workload={"rate": 100}, cluster=cluster).evaluate())
         assert any("every leader in a." in note for note in notes) == said
 
 

@@ -5,7 +5,7 @@ import json
 import pytest
 from click.testing import CliRunner
 from inline_snapshot import snapshot
-from verdicts import advised_change, missed_targets
+from verdicts import advised_change, missed_targets, note_texts
 from wording import says
 
 from scalemodel.cli import main
@@ -191,9 +191,9 @@ def test_the_command_prints_the_best_machines_and_all_resources(tmp_path):
 
 
 def test_unchecked_resources_and_on_demand_prices_are_reported():
-    notes = plan("cassandra", 100, 0.5, 10**6, "1 kB", 3, capacity=1000).evaluate()._note_texts
+    notes = note_texts(plan("cassandra", 100, 0.5, 10**6, "1 kB", 3, capacity=1000).evaluate())
     assert says(notes, snapshot("Not checked: network, disk I/O and disk space. Set cluster.machine."))
-    assert any("on-demand" in note for note in plan("redis", 1, 1, 9, 9, 6, "Standard_E8ds_v5").evaluate()._note_texts)
+    assert any("on-demand" in note for note in note_texts(plan("redis", 1, 1, 9, 9, 6, "Standard_E8ds_v5").evaluate()))
 
 
 def system(rate, calls, targets=None, **components):

@@ -11,6 +11,7 @@ from click.testing import CliRunner
 from inline_snapshot import snapshot
 from outside_data import dataset
 from paths import ROOT
+from verdicts import note_texts
 from wording import says, starts_with
 
 from scalemodel.cache import POLICIES, che, freshness, simulate
@@ -172,7 +173,7 @@ def test_objects_that_the_trace_has_not_seen_count_for_storage_only(keys, path):
 def test_a_trace_is_too_short_if_filling_the_cache_takes_much_of_it(path):
     def note(size):
         plan = plan_of(path, {"objects": size})
-        return " ".join(note for note in plan.evaluate()._note_texts if "too short" in note)
+        return " ".join(note for note in note_texts(plan.evaluate()) if "too short" in note)
 
     assert note(300) == ""
     assert says(note(1000), snapshot("up to {} points too low"), 5)
@@ -291,9 +292,9 @@ def test_the_note_on_a_cache_does_not_displace_an_unconfirmed_pass():
 
 
 def test_no_estimate_is_mentioned_with_a_trace_or_without_a_cache(path):
-    assert FORMULA_HITS not in " ".join(plan_of(path, {"objects": 50}).evaluate()._note_texts)
+    assert FORMULA_HITS not in " ".join(note_texts(plan_of(path, {"objects": 50}).evaluate()))
     idle = Plan.of(workload={"rate": 10, "objects": 1000, "alpha": 0.5}, cluster={"nodes": 3, "capacity": 1000})
-    assert FORMULA_HITS not in " ".join(idle.evaluate()._note_texts)
+    assert FORMULA_HITS not in " ".join(note_texts(idle.evaluate()))
 
 
 def test_mistakes_name_the_key(path):

@@ -3,6 +3,7 @@
 import pytest
 from inline_snapshot import snapshot
 from random_failures import agreement
+from verdicts import note_texts
 from wording import says
 
 from scalemodel.plan import Plan
@@ -40,7 +41,7 @@ def test_failovers_miss_five_nines():
     assert not evaluation.holds
     assert 1 - judged(evaluation) == pytest.approx(24 * 26 / YEAR + REPLICA**3, rel=1e-4)
     assert says(evaluation._finding, snapshot("cause of downtime is failovers ({}%), with 24 per year of 26 s"), "99.3")
-    assert any("risks.failovers_per_year" in note for note in evaluation._note_texts)
+    assert any("risks.failovers_per_year" in note for note in note_texts(evaluation))
     assert [name for name, _ in evaluation.explain("availability").steps] == [
         "node failures",
         "zone failures",
@@ -147,7 +148,7 @@ def test_a_managed_product_is_shown_beside_its_sla_and_gains_nothing_beyond_it()
     aurora = {"system": "aurora", "cluster": {"nodes": 3, "zones": 3, "machine": "r6g.2xlarge"}}
     evaluation = Plan.of(**tables, **aurora).evaluate()
     assert 1 - evaluation.availability == pytest.approx(24 * 60 / YEAR, rel=0.01)
-    assert any("SLA promises 99.99%, which is below the target" in note for note in evaluation._note_texts)
+    assert any("SLA promises 99.99%, which is below the target" in note for note in note_texts(evaluation))
     cassandra = {"system": "cassandra", "cluster": {"nodes": 3, "zones": 3, "machine": "i4i.large"}}
     comparison = Plan.of(**tables, **cassandra, alternatives={"Aurora": aurora}).compare()
     assert "availability (instead of" not in " ".join(str(comparison).split())

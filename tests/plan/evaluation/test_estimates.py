@@ -4,6 +4,7 @@ import re
 
 import pytest
 from inline_snapshot import snapshot
+from verdicts import note_texts
 from wording import ends_with, says
 
 from scalemodel.plan import Plan
@@ -21,7 +22,7 @@ def estimates(plan):
 
 
 def notes_with(plan, text):
-    return [note for note in plan.evaluate()._note_texts if text in note]
+    return [note for note in note_texts(plan.evaluate()) if text in note]
 
 
 def primary(rate, **tables):
@@ -51,14 +52,14 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
     evaluation = plan.evaluate()
     assert evaluation.title == snapshot("This plan: meets its targets (the advice is an estimate)")
     assert ends_with(
-        evaluation._paragraphs[0],
+        evaluation._estimate_text,
         snapshot(
             "With 10 times the default CPU time, the cheaper option is not enough. "
             "Measure the CPU time per request (observed.cpu)."
         ),
     )
     (note,) = notes_with(plan, "µs per read")
-    assert re.search(r"µs per read.*into observed\.cpu", note)
+    assert re.search(r"µs per read.*Set observed\.cpu", note)
     slow = plan.replace(cpu={name: 3 * seconds for name, seconds in plan.design.node.default_cpu(False).value.items()})
     assert not slow.replace(nodes=evaluation._decision.advised_design.nodes).evaluate().holds
 

@@ -8,7 +8,7 @@ import pandas as pd
 import pytest
 from inline_snapshot import snapshot
 from small_plans import even, orders
-from verdicts import advised_change, check_rows
+from verdicts import advised_change, check_rows, note_texts
 from wording import says
 
 from scalemodel.latency import from_percentiles, kth_of
@@ -280,7 +280,7 @@ def test_notes_name_the_defaults_and_medians_that_are_used():
         cluster={"nodes": 3, "capacity": 1000},
         targets={"read_p99": "20 ms"},
     )
-    said = " ".join(silent.evaluate()._note_texts)
+    said = " ".join(note_texts(silent.evaluate()))
     assert "workload.rate = 200" in said
     assert "workload.alpha" in said
     assert "latency.read" in said
@@ -294,7 +294,7 @@ def test_a_percentage_in_python_needs_a_percent_sign():
 
 
 def test_probably_inverted_targets_get_a_warning():
-    lax = even(targets={"availability": 0.001, "stale_reads": 0.999}).evaluate()._note_texts
+    lax = note_texts(even(targets={"availability": 0.001, "stale_reads": 0.999}).evaluate())
     assert says(
         lax,
         snapshot("targets.availability is {}, which allows {} downtime. Did you mean {}?"),
@@ -308,7 +308,7 @@ def test_probably_inverted_targets_get_a_warning():
         "99.9%",
         "0.1%",
     )
-    strict = even(targets={"availability": 0.999, "stale_reads": 0.001}).evaluate()._note_texts
+    strict = note_texts(even(targets={"availability": 0.999, "stale_reads": 0.001}).evaluate())
     assert not any("meant?" in note for note in strict)
 
 

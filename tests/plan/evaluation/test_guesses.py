@@ -52,7 +52,7 @@ def test_a_primary_that_served_its_load_passes():
     assert evaluation.headroom == pytest.approx(0.7 / 0.45 - 1, rel=0.01)
     assert says(evaluation._finding, snapshot("(limit: CPU of the busiest node at peak)"))
     assert [row["default"] for row in evaluation.to_dict()["estimates"]] == ["volume", "page_cache"]
-    assert "cluster.iops" in evaluation._paragraphs[0]
+    assert "cluster.iops" in evaluation._estimate_text
 
 
 def test_a_capped_disk_still_fails_on_a_smaller_volume():
@@ -193,7 +193,7 @@ def test_a_size_that_sets_the_load_is_a_named_guess(tables):
     plan = Plan.of(**tables)
     assert plan.evaluate().holds
     assert not plan.replace(object_bytes="10 kB").evaluate().holds
-    assert "workload.object_bytes" in plan.evaluate()._paragraphs[0]
+    assert "workload.object_bytes" in plan.evaluate()._estimate_text
     assert "workload.object_bytes" not in plan.replace(object_bytes="1 kB").evaluate().verdict
 
 

@@ -1,6 +1,7 @@
 """A plan states its data as a size, or as an ingest with a retention."""
 
 import pytest
+from verdicts import note_texts
 
 from scalemodel.plan import Plan, SystemPlan, read_plan
 from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios
@@ -18,7 +19,7 @@ def test_data_is_one_copy():
     plan = Plan.of(system="elasticsearch", workload={"rate": 10, "data": "66 GiB"}, cluster=cluster)
     assert disk_use(plan) == pytest.approx(66 * 2 / 270, rel=0.01)
     assert plan.workload.data_bytes == pytest.approx(66 * GiB)
-    assert any("workload.object_bytes" in note for note in plan.evaluate()._note_texts)
+    assert any("workload.object_bytes" in note for note in note_texts(plan.evaluate()))
 
 
 @pytest.mark.parametrize("keys", [{}, {"objects": 10**8}, {"object_bytes": "4 kB"}, {"alpha": 0.9}])

@@ -1,6 +1,7 @@
 """Inputs that have one meaning are accepted, and give the result of their longer form."""
 
 import pytest
+from verdicts import note_texts
 
 from scalemodel.plan import Plan, read_plan
 
@@ -41,7 +42,7 @@ def test_a_saturated_cpu_is_accepted_with_a_warning():
     plan = Plan.of(**tables, observed={"rate": 4_000, "nodes": 1, "vcpu": 4, "cpu": "100%"})
     evaluation = plan.evaluate()
     assert evaluation.model.under(2_000).utilisation.median == pytest.approx(0.5, rel=0.01)
-    assert any("observed CPU is 100%" in note for note in evaluation._note_texts)
+    assert any("observed CPU is 100%" in note for note in note_texts(evaluation))
     with pytest.raises(ValueError, match="at most 100%"):
         Plan.of(**tables, observed={"rate": 4_000, "nodes": 1, "vcpu": 4, "cpu": "101%"})
 
@@ -109,7 +110,7 @@ def test_a_compression_below_one_is_the_share_that_remains(size):
     cluster = CLUSTER | {"disk": "2 TB", "compression": 0.25}
     evaluation = Plan.of(workload={"rate": 100} | size, cluster=cluster).evaluate()
     assert evaluation.model.fullest_disk == pytest.approx(0.5)
-    assert any("read as a ratio of 4" in note for note in evaluation._note_texts)
+    assert any("read as a ratio of 4" in note for note in note_texts(evaluation))
 
 
 def test_an_unknown_machine_gets_no_list_of_unrelated_ones():

@@ -7,6 +7,7 @@ import re
 import pytest
 from click.testing import CliRunner
 from inline_snapshot import snapshot
+from verdicts import note_texts
 from wording import says
 
 from scalemodel.cli import balance, main
@@ -320,4 +321,4 @@ def test_a_point_that_may_separate_thousands_gets_a_note(tmp_path):
     path = tmp_path / "plan.toml"
     path.write_text("[workload]\nrate = 40.000\npeak = 2.200\n[cluster]\nnodes = 3\ncapacity = 900\n", encoding="utf-8")
     said = "`rate = 40.000` is 40, because a dot is a decimal point in TOML. For thousands, write 40_000."
-    assert [note for note in read_plan(path).evaluate()._note_texts if "thousands" in note] == [said]
+    assert [note for note in note_texts(read_plan(path).evaluate()) if "thousands" in note] == [said]

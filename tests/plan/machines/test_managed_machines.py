@@ -8,6 +8,7 @@ import pytest
 from click.testing import CliRunner
 from inline_snapshot import snapshot
 from outside_data import unpublished_file
+from verdicts import note_texts
 from wording import says
 
 from scalemodel.cli import main
@@ -110,7 +111,7 @@ def test_a_class_that_is_not_offered_works_with_a_warning():
     evaluation = plan("aurora", "c6g.4xlarge").evaluate()
     assert evaluation.holds
     assert says(text_of(evaluation), snapshot("c6g.4xlarge, is not a known class of Amazon Aurora"))
-    assert "unverified estimate" in " ".join(evaluation._note_texts)
+    assert "unverified estimate" in " ".join(note_texts(evaluation))
 
 
 def test_a_class_under_the_self_managed_store_names_the_product():
@@ -151,7 +152,7 @@ def test_a_product_without_reservations_is_priced_on_demand(system, name):
     reserved = plan(system, name, nodes=3)
     assert reserved.design.price == reserved.replace(**{"cluster.pricing": "on-demand"}).design.price
     assert reserved.design.node.price_kind == "on demand"
-    assert f"has no reserved nodes, so {name} is priced on demand" in " ".join(reserved.evaluate()._note_texts)
+    assert f"has no reserved nodes, so {name} is priced on demand" in " ".join(note_texts(reserved.evaluate()))
 
 
 def test_a_family_is_one_row():

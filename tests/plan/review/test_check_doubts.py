@@ -50,7 +50,7 @@ def test_a_doubt_that_the_base_lacks_stops_a_change(reviewed):
 
 
 def test_first_replicas_are_reviewed_with_the_reading_of_the_base(reviewed):
-    changed = OBSERVED + "placement.replicas = 5\n"
+    changed = OBSERVED + "placement.replicas = 4\n"
     exit_code, review = reviewed(OBSERVED, changed)
     assert (exit_code, review["holds"]) == (1, True)
     assert review["problems"] == [

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 from inline_snapshot import snapshot
 from repositories import change, check, commit, review, start_repository
+from verdicts import note_texts
 from wording import says
 
 from scalemodel import compare
@@ -155,7 +156,7 @@ def test_files_are_compared_as_written_with_a_note(tmp_path):
 def test_a_capacity_that_overrides_the_cpu_times_is_reported():
     keys = {"machine": "i4i.2xlarge", "cpu": {"read": "80 us"}}
     note = "cluster.cpu is not used, because cluster.capacity overrides it. Remove one of them."
-    assert note in cluster(**keys, capacity=22_000).evaluate()._note_texts
+    assert note in note_texts(cluster(**keys, capacity=22_000).evaluate())
     assert note not in cluster(**keys).notes
     store = {"system": "cassandra", "nodes": 3, "capacity": 22_000} | keys
     assert note.replace("cluster.", "stores.part.") in system_with(stores={"part": store}).notes

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 from inline_snapshot import snapshot
+from verdicts import note_texts
 
 from scalemodel.plan import Plan
 from scalemodel.plan.report.first_page import summary
@@ -42,13 +43,13 @@ def test_public_notes_are_strings():
     plan = small_plan()
     evaluation = plan.evaluate()
     assert evaluation.notes == tuple(plan.notes)
-    assert {type(note) for note in (*plan.notes, *evaluation._note_texts)} == {str}
+    assert {type(note) for note in (*plan.notes, *note_texts(evaluation))} == {str}
     assert notes_behind(pickle.loads(pickle.dumps(plan.notes))) == notes_behind(plan.notes)
 
 
 def test_a_note_of_the_caller_is_shown_in_full():
     evaluation = replace(small_plan().evaluate(), notes=("Ask the vendor.",))
-    assert "Ask the vendor." in evaluation._note_texts
+    assert "Ask the vendor." in note_texts(evaluation)
     assert "Ask the vendor." in str(evaluation).splitlines()
 
 

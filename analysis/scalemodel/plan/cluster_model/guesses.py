@@ -1,4 +1,4 @@
-"""The table of guesses: defaults that may not be true of the user's system, each with its range and its key."""
+"""The table of guesses: defaults that may not be true of the user's system, with their keys and their ranges."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
@@ -6,9 +6,7 @@ from functools import partial
 from typing import Any, Literal, NamedTuple, get_args
 
 from ..._base.mapping import FrozenMapping
-from ..._base.server_memory import KEY_OVERHEAD
 from ...display import format_share
-from ...stores.resources import CPU_UNCERTAINTY, PAGE_CACHE_SHARE, SQL_CPU_UNCERTAINTY
 from ..wording.text import counted, listed
 
 GuessName = Literal[
@@ -109,8 +107,6 @@ class Guess(NamedTuple):
         The guess, as the last line of an answer lists it.
     key : str
         The key that settles it. `file/inputs/key_kinds.py` says whether that is a setting, a fact or a premise.
-    default, range : str
-        For the manual.
     measure : str
         Where to read the true value. It offers none, which could be pasted.
     premise : str
@@ -128,8 +124,6 @@ class Guess(NamedTuple):
     subject: str
     label: str
     key: str
-    default: str
-    range: str
     measure: str
     premise: str
     questions: tuple[str, ...] = ()
@@ -143,9 +137,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the CPU time per request",
         label="CPU time per request",
         key="observed.cpu",
-        default="that of the store",
-        range=f"÷{CPU_UNCERTAINTY:g} to ×{CPU_UNCERTAINTY:g}, or ×{SQL_CPU_UNCERTAINTY:g} for PostgreSQL, MySQL and "
-        "Aurora; see below once it is observed",
         measure="Read the CPU of the busiest node at the peak, or take cluster.cpu from `scalemodel bench`.",
         premise="the store's default CPU time ({})",
         questions=("hot-keys", "recovery"),
@@ -154,8 +145,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the capacity, by a test with more load or a CPU reading",
         label="a lower bound as the capacity",
         key="observed.cpu",
-        default="with `cluster.capacity_is_lower_bound`, the highest load that a node has served",
-        range="any higher capacity",
         measure="Run `scalemodel fit` on a test with more load, or read the CPU of the busiest node.",
         premise="a capacity of {}, which is only a lower bound",
     ),
@@ -163,9 +152,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the hit ratio",
         label="hit ratio",
         key="observed.hits",
-        default="Che's approximation. Once it is observed: an empirical rule for other cache sizes",
-        range=f"{TYPICAL_HIT_RATIO:.0%} in a cluster that was observed with a cache. Once it is observed: the error "
-        "range of that rule",
         measure="Read the hit ratio of the running cache, or record the requested keys for workload.trace.",
         premise="a hit ratio from a formula",
         questions=("cache-size", "cold-cache"),
@@ -174,8 +160,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the volume's IOPS",
         label="a basic volume",
         key="cluster.iops",
-        default="what a volume includes without surcharge",
-        range="up to the most that the machine allows; down to the reading, if that exceeds the default",
         measure="Copy the speeds from the settings of the volume.",
         premise="a volume with {}",
         is_plural=True,
@@ -185,9 +169,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the disk operations per request",
         label="disk operations per request",
         key="observed.iops",
-        default=f"the misses of a page cache with {PAGE_CACHE_SHARE:.0%} of the memory, capped by an observation",
-        range=f"a page cache that is {PAGE_CACHE_UNCERTAINTY:.0%} smaller, or as much larger with skewed keys; "
-        "up to a fully busy disk at the observed load",
         measure="Read the IOPS of the busiest node at the peak.",
         premise="{}",
         is_plural=True,
@@ -196,8 +177,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the key popularity",
         label="uniform keys",
         key="workload.alpha",
-        default="uniform",
-        range=f"up to a Zipf exponent of {SKEWED_ALPHA:g}",
         measure="Record the requested keys for workload.trace, or fit their Zipf exponent.",
         premise="equally popular keys",
         questions=("load-balance", "hot-keys", "cache-size", "cold-cache"),
@@ -206,9 +185,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the node latency",
         label="node latency",
         key="latency.read",
-        default="that of the store. The latency of writes is assumed until it is stated or observed at the plan's "
-        "write level",
-        range=f"÷{LATENCY_UNCERTAINTY:g} to ×{LATENCY_UNCERTAINTY:g}",
         measure="Run a load test on an idle node, or read the p99 that clients see into [observed].",
         premise="an idle node with {}",
         questions=("tail-latency",),
@@ -218,8 +194,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the latency tail",
         label="latency tail",
         key="latency.read",
-        default="extrapolated beyond the last stated or observed percentile",
-        range=f"÷{LATENCY_UNCERTAINTY:g} to ×{LATENCY_UNCERTAINTY:g}, or as steep as the last two percentiles",
         measure="Run `scalemodel fit` on a log with 10,000 requests.",
         premise="a latency tail that is {}",
     ),
@@ -227,8 +201,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the rise of latency with load",
         label="the rise of latency with load",
         key="latency.contention",
-        default="0.5, or 0.1 for Redis and memcached",
-        range=f"{CONTENTION_RANGE[0]:g} to {CONTENTION_RANGE[1]:g}, if the latency is observed or stated",
         measure="Run `scalemodel fit` on a load test with three or more steps, or choose the contention with "
         "which the plan also has the p99 of a quiet hour.",
         premise="a contention of {}",
@@ -239,8 +211,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the routing",
         label="round robin",
         key="services.NAME.routing",
-        default="round robin, by one load balancer in each region",
-        range="down to random routing",
         measure='The routing is "least", "round robin" or "random". nginx and ALB default to round robin, and a '
         "Kubernetes Service picks at random.",
         premise="round-robin routing",
@@ -250,8 +220,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the downtime of nodes and zones",
         label="downtime of nodes and zones",
         key="risks.down",
-        default="0.5% of the time for a node",
-        range=f"÷{DOWNTIME_IMPROVEMENT:g} (zones ÷{DOWNTIME_UNCERTAINTY:g}) to ×{DOWNTIME_UNCERTAINTY:g}",
         measure="Take the downtime from your incident records.",
         premise="a downtime of {}",
         questions=("replicas-and-zones",),
@@ -261,8 +229,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the number of failovers",
         label="failovers per year",
         key="risks.failovers_per_year",
-        default="24 per year",
-        range=f"{FAILOVER_RANGE[0]} to {FAILOVER_RANGE[1]}",
         measure="Count last year's failovers, including planned restarts.",
         premise="a failover rate of {}",
         questions=("replicas-and-zones",),
@@ -273,9 +239,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the object size",
         label="1 kB objects",
         key="workload.object_bytes",
-        default="1 kB",
-        range=f"{OBJECT_SIZE_RANGE[0]} B to {OBJECT_SIZE_RANGE[1] // 1000} kB where it sets the load or the data; else "
-        "1 kB for the resources that are not checked without it",
         measure="The size is the bytes sent divided by the requests.",
         premise="objects of 1,000 bytes",
         questions=("cache-size",),
@@ -285,8 +248,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the memory per key",
         label="keys of about 35 bytes",
         key="placement.object_overhead",
-        default=f"{KEY_OVERHEAD} B, in Redis and memcached",
-        range="{} B to {} B".format(*KEY_OVERHEAD_RANGE),
         measure="The overhead is the used memory per key, less 1.1 times the mean value.",
         premise="keys of about 35 bytes with a TTL ({})",
     ),
@@ -294,8 +255,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the clients' retries",
         label="3 attempts per request",
         key="clients.attempts",
-        default="3 attempts without a retry budget; in a system, 1",
-        range="1 to 3 attempts",
         measure="Copy the retry settings of your client library into [clients].",
         premise="3 attempts per request",
         questions=("recovery",),
@@ -306,8 +265,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the number of zones",
         label="fewest zones",
         key="cluster.zones",
-        default="the fewest that the infrastructure code allows",
-        range=f"up to {USUAL_ZONES}",
         measure="Count the zones of the subnets or of the node pool.",
         premise="{}",
         verb="Look up",
@@ -317,8 +274,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the daily peak",
         label="no peak within a day",
         key="workload.history.burst",
-        default="1, in a history with averages of a day or more",
-        range=f"up to {USUAL_DAILY_PEAK}",
         measure="Export hourly samples, or divide the peak of a day by its mean.",
         premise="that the load never exceeds the averages of its history",
         affects=ALL_TARGETS,
@@ -327,8 +282,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the share of the clients in each region",
         label="equal clients in each region",
         key="workload.regions",
-        default="equal shares",
-        range="down to all clients in the first region, as with a standby region",
         measure="Set workload.regions, with 0% for a standby region.",
         premise="equally many clients in each region",
         verb="Look up",
@@ -338,8 +291,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the risk that hot keys share a node",
         label="a typical placement of the hot keys",
         key="targets.confidence",
-        default="the median placement of the hot keys, unless the CPU was observed on these nodes",
-        range=f"up to the worst of {PLACEMENT_CONFIDENCE:.0%} of the placements",
         measure="The confidence is the share of the placements in which the targets must be met.",
         premise="a typical placement of the hot keys",
         verb="Decide on",
@@ -348,8 +299,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the samples above the reading",
         label="the reading of the samples",
         key="observed.cpu",
-        default="the reading at the highest rates, although other samples under load are higher",
-        range="up to what those samples reached on two days, or throughout the last day",
         measure="Pass the Series without the hours of a batch job, or only since a lasting change, or state the "
         "reading as a number.",
         premise="{}",
@@ -361,8 +310,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the round trips between the regions",
         label="round trips",
         key="round_trips",
-        default="0 in a system, between regions that are not known cloud regions",
-        range=f"up to {LONG_ROUND_TRIP_MS} ms",
         measure="Ping each region from the others.",
         premise="no delay between the regions",
         is_plural=True,
@@ -372,8 +319,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the daily peak",
         label="a constant load",
         key="workload.peak",
-        default="1",
-        range=f"up to {USUAL_DAILY_PEAK}, or to the observed rate if that is higher",
         measure="The peak is the highest load of a day over its mean, and 1 if the stated rate already is the peak.",
         premise="that the load never exceeds the stated rate",
         affects=ALL_TARGETS,
@@ -383,8 +328,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the share of reads",
         label="only reads",
         key="workload.read_fraction",
-        default="100%",
-        range=f"down to {MIN_READ_FRACTION:.0%}",
         measure="The share of reads follows from the store's counters of reads and writes.",
         premise="that all requests are reads",
         affects=ALL_TARGETS,
@@ -394,8 +337,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the endpoint of the reads",
         label="reads from the readers",
         key="placement.reads_from",
-        default="the readers, in Aurora",
-        range="the writer",
         measure='In the connection strings of the clients, the reader endpoint is "replicas", and the cluster endpoint '
         'is "primary".',
         premise="that clients send their reads to the reader endpoint",
@@ -406,8 +347,6 @@ GUESSES: Mapping[GuessName, Guess] = {
         subject="the copies in the history of the data",
         label="a history of all copies",
         key="workload.data_history.copies",
-        default="all, unless a stated or observed size shows it",
-        range="down to one",
         measure="A sum over all disks counts every replica, whereas the size of a database or a table counts one.",
         premise="that the history of the data counts all copies",
         affects=ALL_TARGETS,

@@ -271,11 +271,6 @@ class Evaluation(Verdict[ClusterModel]):
         """
         return overview(self.title, self._table_rows, ax)
 
-    @property
-    def _note_texts(self) -> list[str]:
-        """Notes on the confidence of the verdict and on the defaults that decide it."""
-        return texts_of(self._caveats.with_result(self._result_notes))
-
     @cached_property
     def _caveats(self) -> ClusterCaveats:
         notes = notes_behind(self.notes)

@@ -5,7 +5,6 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from ...display import format_share
-from ..cluster_model.wording.calibration_notes import calibrated_cluster
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..forecasting.wording import summary
 from ..wording.text import joined
@@ -28,16 +27,7 @@ class ScenarioEvaluation(Evaluation):
     @cached_property
     def _decision(self) -> ScenarioDecision:
         return ScenarioDecision(
-            planned=self._planned,
-            words=self._words,
-            rebuild=self._rebuild,
-            timeline=self._timeline,
-            stated=self._stated,
-            links=self._links,
-            unvaried=self._unvaried,
-            calibrated=calibrated_cluster(self.model),
-            growth=self._growth,
-            machines=self._machines,
+            **vars(super()._decision),
             plan=self._plan,
             scenarios=self.scenarios,
             decide=lambda plan: self._evaluate(plan)._decision,

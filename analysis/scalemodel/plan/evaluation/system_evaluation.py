@@ -333,11 +333,6 @@ class SystemEvaluation(Verdict[SystemModel]):
         state = self._planned.state_of(name, situation)
         return name, state.use(name), state.used(name)
 
-    @property
-    def _note_texts(self) -> tuple[str, ...]:
-        """Notes on the assumptions and limits of the results."""
-        return tuple(texts_of(self._caveats.with_result(self._result_notes)))
-
     @cached_property
     def _caveats(self) -> SystemCaveats:
         return SystemCaveats(decision=self._decision, plan_notes=notes_behind(self.notes))

@@ -8,10 +8,10 @@ from ..._io.toml import toml
 from ..._planner.checks import Check
 from ..forecasting.step_wording import left_out, shown_step_columns, summary_steps
 from ..forecasting.wording import deciding_spikes, short_trend, summary
-from ..wording.text import joined
+from ..wording.text import counted, joined
 from .decision import Decision
 from .display import wording
-from .display.summary_wording import outcome_clauses
+from .display.check_table import is_plan_wide
 from .display.table import COLOURS, MET_MARK, MISSED_MARK, UNCONFIRMED_COLOUR
 from .estimates.estimate_wording import advice_remarks
 from .options import Options, has_changes
@@ -101,8 +101,7 @@ def lower_bound_text(decision: Decision[Any]) -> str:
 def summary_text(decision: Decision[Any], *, uses_medians: bool) -> str:
     """Write the last line: the outcome, the number of situations that decide it, and the remarks that need a search."""
     if decision.holds or decision.missed:
-        situations = decision.planned.demand.situations
-        clauses = outcome_clauses(decision.missed, situations, decision.uncovered, has_targets=decision.has_targets)
+        clauses = _outcome_clauses(decision)
         condition = "with the median inputs, " if uses_medians and decision.missed else ""
     else:
         clauses = ["the lead time is missed" if decision.lead_time_breach else "too few scenarios meet the targets"]
@@ -111,6 +110,27 @@ def summary_text(decision: Decision[Any], *, uses_medians: bool) -> str:
     if decision.unconfirmed:
         return f"NOT CONFIRMED: with the assumed values, {'; '.join(clauses)}."
     return f"{'PASS' if decision.holds else 'FAIL'}: {condition}{'; '.join(clauses)}."
+
+
+def _outcome_clauses(decision: Decision[Any]) -> list[str]:
+    """Count the missed targets of the whole plan, the situations that miss one, and failures without a target."""
+    missed = decision.missed
+    situation_count = len({check.situation for check in missed if not is_plan_wide(check)})
+    target_count = len({check.target for check in missed if is_plan_wide(check)})
+    binding_count = sum(situation.binding for situation in decision.planned.demand.situations)
+    total = counted(binding_count, "situation")
+    clauses = [f"{counted(target_count, 'plan-wide target')} missed"] if target_count else []
+    if situation_count == binding_count == 1:
+        clauses.append("the only situation misses a target")
+    elif situation_count:
+        clauses.append(f"{situation_count:,} of {total} {'misses' if situation_count == 1 else 'miss'} a target")
+    elif not missed:
+        clauses.append(f"{'targets met' if decision.has_targets else 'load served'} in {total}")
+    if decision.uncovered:
+        follows_count = situation_count or not missed
+        noun = "other situation" if follows_count else "situation"
+        clauses.append(f"requests fail in {counted(len(decision.uncovered), noun)}")
+    return clauses
 
 
 def usual_options(all_options: Options) -> Options:

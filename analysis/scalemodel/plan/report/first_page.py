@@ -153,7 +153,7 @@ def _cost_figures(decision: Decision[Any]) -> dict[str, str]:
     currency = decision.words.currency
     remark = " (an estimate)" if decision.bill.has_assumed_price else ""
     figures = {f"Cost today{remark}": per_year(decision.cost, currency)}
-    option = decision.recommended
+    option = decision.options.recommended
     if decision.outlook is None and option is not None and option.change and option.cost is not None:
         figures[f"Cost with the recommendation{remark}"] = per_year(option.cost, currency)
     return figures

@@ -20,13 +20,10 @@ from ...cluster_model.state.uncertain_defaults import (
 )
 from .input_variations import client_variations
 from .observed_speed import (
-    busy_slowdown,
+    cluster_busy_slowdown,
+    cluster_slowdown,
     family_variation,
-    higher_load_variation,
-    lower_load_variation,
-    peak_cpu,
-    peak_operations,
-    slowdown,
+    load_variations,
     stated_slowdown,
     stated_times_variation,
 )
@@ -43,10 +40,10 @@ def cluster_variations(cluster: ClusterModel, stated: Stated) -> list[Variation[
     if node.calibration is None or node.calibration.of("cpu") is None:
         return variations
     if node.cpu is not None:
-        speeds = [stated_times_variation(_with_stated_times)]
+        speeds = [stated_times_variation(partial(_slowed, stated_slowdown))]
     else:
         family = family_variation(_on_other_family, is_in_use=node.calibration.on_other_family(node.machine))
-        speeds = [family, lower_load_variation(_at_lower_load), higher_load_variation(_at_higher_load)]
+        speeds = [family, *load_variations(partial(_slowed, cluster_slowdown), partial(_slowed, cluster_busy_slowdown))]
     missing_keys = {"": (speed_key(cluster.design),)}
     return [*(replace(speed, missing_keys=missing_keys) for speed in speeds), *variations]
 
@@ -92,19 +89,8 @@ def _on_other_family(cluster: ClusterModel, speed: float) -> ClusterModel:
     return replace(cluster, model=with_speed(cluster.model, speed))
 
 
-def _with_stated_times(cluster: ClusterModel) -> ClusterModel:
-    return _slowed(cluster, stated_slowdown(cluster))
-
-
-def _at_lower_load(cluster: ClusterModel) -> ClusterModel:
-    return _slowed(cluster, slowdown(cluster.design.node.calibration, peak_operations(cluster)))
-
-
-def _at_higher_load(cluster: ClusterModel) -> ClusterModel:
-    return _slowed(cluster, busy_slowdown(cluster.design.node.calibration, peak_cpu(cluster)))
-
-
-def _slowed(cluster: ClusterModel, factor: float) -> ClusterModel:
+def _slowed(factor_of: Callable[[ClusterModel], float], cluster: ClusterModel) -> ClusterModel:
+    factor = factor_of(cluster)
     return cluster if factor == 1 else replace(cluster, model=with_speed(cluster.model, 1 / factor))
 
 

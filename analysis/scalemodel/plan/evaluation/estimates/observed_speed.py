@@ -16,8 +16,6 @@ from ...cluster_model.state.uncertain_defaults import REMEASURE_CPU, End, Variat
 MIN_LOAD_DROP = 0.01
 """Share by which the load per node must be below the observed one to count as lower."""
 
-SAME_CPU_TIME = "that a request takes as much CPU time as at the observed load"
-
 RISE_PER_DOUBLING = f"{math.sqrt(2) - 1:.0%}"
 """What the square root in `slowdown` and `busy_slowdown` adds to a request, when the load halves or doubles."""
 
@@ -43,25 +41,21 @@ def family_variation[M: CapacityModel](with_speed: Callable[..., M], *, is_in_us
     )
 
 
-def lower_load_variation[M: CapacityModel](slowed: Callable[[M], M]) -> Variation[M]:
-    """Return the variation of the CPU cost at a lower load, given the function that applies `slowdown`."""
-    end = End(f"{RISE_PER_DOUBLING} more CPU time at half the load", slowed)
-    return Variation(
-        "cpu",
-        None,
-        end,
-        subject="the CPU time per request at a lower load",
-        premise=SAME_CPU_TIME,
-        measure=REMEASURE_CPU,
-    )
-
-
-def higher_load_variation[M: CapacityModel](slowed: Callable[[M], M]) -> Variation[M]:
-    """Return the variation of the CPU cost at a higher load, given the function that applies `busy_slowdown`."""
-    end = End(f"{RISE_PER_DOUBLING} more CPU time at twice the load", slowed)
-    return Variation(
-        "cpu", None, end, subject="the CPU time at a higher load", premise=SAME_CPU_TIME, measure=REMEASURE_CPU
-    )
+def load_variations[M: CapacityModel](
+    at_lower_load: Callable[[M], M], at_higher_load: Callable[[M], M]
+) -> list[Variation[M]]:
+    """Return the variations of the CPU cost at other loads, given the functions that apply the two slowdowns."""
+    ends = {
+        "the CPU time per request at a lower load": End(
+            f"{RISE_PER_DOUBLING} more CPU time at half the load", at_lower_load
+        ),
+        "the CPU time at a higher load": End(f"{RISE_PER_DOUBLING} more CPU time at twice the load", at_higher_load),
+    }
+    premise = "that a request takes as much CPU time as at the observed load"
+    return [
+        Variation("cpu", None, end, subject=subject, premise=premise, measure=REMEASURE_CPU)
+        for subject, end in ends.items()
+    ]
 
 
 def stated_times_variation[M: CapacityModel](slowed: Callable[[M], M]) -> Variation[M]:
@@ -86,22 +80,21 @@ def stated_slowdown(cluster: MeasuredCluster) -> float:
     if calibration is None or calibration.factor("cpu") >= 1:
         return 1.0
     is_open = (
-        calibration.on_other_family(node.machine)
-        or slowdown(calibration, peak_operations(cluster)) > 1
-        or busy_slowdown(calibration, peak_cpu(cluster)) > 1
+        calibration.on_other_family(node.machine) or max(cluster_slowdown(cluster), cluster_busy_slowdown(cluster)) > 1
     )
     return 1 / calibration.factor("cpu") if is_open else 1.0
 
 
-def peak_cpu(cluster: MeasuredCluster) -> float:
-    """Return the CPU utilisation of the busiest node, in the hardest situation to which targets apply."""
-    return max(state.cpu.utilisation.median for _, state in cluster.binding_states)
-
-
-def peak_operations(cluster: MeasuredCluster) -> float:
-    """Return the operations per second of the busiest node, in the hardest situation to which targets apply."""
+def cluster_slowdown(cluster: MeasuredCluster) -> float:
+    """Return the `slowdown` of the busiest node, in the hardest situation to which targets apply."""
     operations = max(state.busiest_use(ResourceDemand(read=1.0, write=1.0)) for _, state in cluster.binding_states)
-    return operations * kept_imbalance(cluster.model.design, CPU)
+    return slowdown(cluster.design.node.calibration, operations * kept_imbalance(cluster.model.design, CPU))
+
+
+def cluster_busy_slowdown(cluster: MeasuredCluster) -> float:
+    """Return the `busy_slowdown` of that node."""
+    cpu = max(state.cpu.utilisation.median for _, state in cluster.binding_states)
+    return busy_slowdown(cluster.design.node.calibration, cpu)
 
 
 def slowdown(calibration: Calibration | None, operations: float) -> float:

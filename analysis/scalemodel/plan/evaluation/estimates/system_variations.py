@@ -52,11 +52,10 @@ from ...system_model.store_component import StoreRules, store_cluster
 from .input_variations import client_variations
 from .observed_speed import (
     busy_slowdown,
+    cluster_busy_slowdown,
+    cluster_slowdown,
     family_variation,
-    higher_load_variation,
-    lower_load_variation,
-    peak_cpu,
-    peak_operations,
+    load_variations,
     slowdown,
     stated_slowdown,
     stated_times_variation,
@@ -277,11 +276,11 @@ def _observed_variations(system: System, observed: Sequence[CalibratedComponent]
     keys = {component.name: keys[component.name] for component in components}
     moved_keys = {name: keys[name] for name in _of_other_family(components, system, max(FAMILY_SPEED_RANGE))}
     family = family_variation(partial(_on_other_family, components), is_in_use=bool(moved_keys))
-    lower_load = lower_load_variation(partial(_slowed, _slowdown, components))
-    higher_load = higher_load_variation(partial(_slowed, _busy_slowdown, components))
     yield replace(family, components=moved_keys | keys, missing_keys=speed_keys)
-    yield replace(lower_load, components=keys, missing_keys=speed_keys)
-    yield replace(higher_load, components=keys, missing_keys=speed_keys)
+    for variation in load_variations(
+        partial(_slowed, _slowdown, components), partial(_slowed, _busy_slowdown, components)
+    ):
+        yield replace(variation, components=keys, missing_keys=speed_keys)
 
 
 def _has_stated_times(part: Part) -> bool:
@@ -317,14 +316,14 @@ def _slowed(
 
 def _slowdown(model: SystemModel, name: str, calibration: Calibration) -> float:
     if name in model.stores:
-        return slowdown(calibration, peak_operations(store_cluster(model.system, name)))
+        return cluster_slowdown(store_cluster(model.system, name))
     states = (model.state_of(name, situation) for situation in model.demand.situations if situation.binding)
     return slowdown(calibration, max(state.rate(name) / max(state.nodes[name], 1) for state in states))
 
 
 def _busy_slowdown(model: SystemModel, name: str, calibration: Calibration) -> float:
     if name in model.stores:
-        return busy_slowdown(calibration, peak_cpu(store_cluster(model.system, name)))
+        return cluster_busy_slowdown(store_cluster(model.system, name))
     states = (model.state_of(name, situation) for situation in model.demand.situations if situation.binding)
     return busy_slowdown(calibration, max(state.utilisation(name) for state in states))
 
