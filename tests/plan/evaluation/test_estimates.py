@@ -159,7 +159,7 @@ def test_a_system_names_the_store_that_rests_on_a_default():
     stores = {"db": {"system": "postgresql"} | PRIMARY, "log": {"system": "postgresql"} | PRIMARY}
     plan = system(40_000, ["db", {"to": "log", "share": 0.01}], stores=stores)
     assert plan.evaluate().to_dict()["estimates"] == [{"default": "cpu", "components": ["db"], "decides": "verdict"}]
-    assert says(plan.evaluate().verdict, snapshot("Measure the CPU time per request of db (stores.db.observed.cpu)"))
+    assert says(plan.evaluate().verdict, snapshot("Not confirmed: state stores.db.observed.cpu."))
     assert estimates(plan.replace(**{"db.capacity": 60_000})) == {}
 
 

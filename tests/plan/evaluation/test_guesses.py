@@ -52,7 +52,7 @@ def test_a_primary_that_served_its_load_passes():
     assert evaluation.headroom == pytest.approx(0.7 / 0.45 - 1, rel=0.01)
     assert says(evaluation._finding, snapshot("(limit: CPU of the busiest node at peak)"))
     assert [row["default"] for row in evaluation.to_dict()["estimates"]] == ["volume", "page_cache"]
-    assert "cluster.iops" in evaluation._estimate_text
+    assert "cluster.iops" in evaluation.title
 
 
 def test_a_capped_disk_still_fails_on_a_smaller_volume():
@@ -193,7 +193,7 @@ def test_a_size_that_sets_the_load_is_a_named_guess(tables):
     plan = Plan.of(**tables)
     assert plan.evaluate().holds
     assert not plan.replace(object_bytes="10 kB").evaluate().holds
-    assert "workload.object_bytes" in plan.evaluate()._estimate_text
+    assert "workload.object_bytes" in plan.evaluate().title
     assert "workload.object_bytes" not in plan.replace(object_bytes="1 kB").evaluate().verdict
 
 
@@ -275,7 +275,7 @@ def test_check_does_not_confirm_a_pass_that_a_guess_reverses(tmp_path):
         path.write_text(text % speed, encoding="utf-8")
         result = CliRunner().invoke(main, ["check", str(path)])
         assert (result.exit_code, result.output.splitlines()[0]) == (len(estimates), f"{path}: {outcome}")
-        assert ("Measure the CPU time per request" in one_line(result.output)) == bool(estimates)
+        assert ("Read the CPU of the busiest node" in one_line(result.output)) == bool(estimates)
         review = json.loads(CliRunner().invoke(main, ["check", "--output-format", "json", str(path)]).stdout)[0]
         assert [row["default"] for row in review["estimates"]] == estimates
 
@@ -345,5 +345,6 @@ def test_a_new_cap_does_not_hide_less_hardware_from_the_gate(tmp_path, before, a
     path.write_text(CAPPED.format(keys=after), encoding="utf-8")
     assert read_plan(path).evaluate().holds
     result = CliRunner().invoke(main, ["check", str(path), "--base", str(base)])
-    assert result.exit_code == 1
-    assert result.output.startswith(f"{path}: {'NOT CONFIRMED (state observed.iops)' if passes else 'FAIL'}")
+    assert result.exit_code == (not passes)
+    assert result.output.startswith(f"{path}: {'PASS' if passes else 'FAIL'}")
+    assert ("like the base, this pass is not confirmed (state observed.iops)" in one_line(result.output)) == passes

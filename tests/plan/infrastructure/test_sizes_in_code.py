@@ -71,7 +71,7 @@ def test_guessed_zones_are_named_if_more_of_them_fill_the_disks(file):
     assert (plan.evaluate().holds, plan.replace(zones=3).evaluate().holds) == (True, False)
     assert says(
         plan.evaluate().verdict,
-        snapshot("With {} zones, the plan fails. Look up the number of zones (cluster.zones)."),
+        snapshot("With {} zones, the plan fails. Count the zones of the subnets or of the node pool."),
         3,
     )
 
