@@ -298,7 +298,9 @@ def test_replicas_spread():
     reads, writes = replica_quorums(cluster, 3, 1, 1)
     found = unavailability((reads, writes), cluster, 0.1)
     assert found.read == found.write == pytest.approx(1e-3, rel=1e-13)
-    assert unavailability(majority(replica_nodes(cluster, 3)), cluster).write == pytest.approx(3.627e-6, rel=3e-4)
+    assert unavailability(majority(replica_nodes(cluster, 3)), cluster, USUAL).write == pytest.approx(
+        3.627e-6, rel=3e-4
+    )
 
 
 THREE = in_zones(1, 1, 1)
