@@ -2,14 +2,14 @@
 
 import re
 import textwrap
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Sequence
+from typing import Protocol
 
 from ...._base.terminal import COLUMN_GAP, WIDTH, wrap
 from ....display import html_text
 from ...wording.text import money
 from ..option import Option
 from .table import PADDING, padded_lines
-lazy from ..options import Options
 
 NO_OPTIONS = "No change was found that meets all targets."
 
@@ -20,7 +20,19 @@ CLASS_NAMES = {"none": "", "resize": "Trade-off", "migrate": "Migration", "redes
 """The word before an option's trade-offs."""
 
 
-def options_text(options: Options) -> str:
+class OptionRows(Protocol):
+    """Some options, with what their table needs besides them."""
+
+    currency: str
+    notes: Sequence[str]
+    counts_nodes: bool
+
+    def __iter__(self) -> Iterator[Option]: ...
+
+    def __len__(self) -> int: ...
+
+
+def options_text(options: OptionRows) -> str:
     """Format options for a terminal. A long label takes several lines, with its figures on the last."""
     if not options:
         return NO_OPTIONS
@@ -58,7 +70,7 @@ def _label_lines(label: str, width: int) -> list[str]:
     return lines if len(lines[-1]) <= width else [*lines, ""]
 
 
-def options_html(options: Options) -> str:
+def options_html(options: OptionRows) -> str:
     """Write options as an HTML table, with the recommended one in bold."""
     if not options:
         return f"<p>{NO_OPTIONS}</p>"
@@ -84,7 +96,7 @@ def tradeoff_text(option: Option) -> str:
     return f"{CLASS_NAMES[option.disruption]}: {'; '.join(option.tradeoffs)}." if option.tradeoffs else ""
 
 
-def figure_columns(options: Options) -> dict[str, list[str]]:
+def figure_columns(options: OptionRows) -> dict[str, list[str]]:
     """Return the cells of each column of figures. A column in which no option has a value is left out."""
     formats: dict[str, tuple[str, Callable[[float], str], str]] = {
         "nodes": ("nodes", "{:,}".format, ""),
