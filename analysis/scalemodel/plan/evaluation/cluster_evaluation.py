@@ -98,15 +98,10 @@ class Evaluation(Verdict[ClusterModel]):
         return ClusterModel(self.model, self.targets)
 
     @cached_property
-    def _words(self) -> ClusterWording:
-        """The clauses about the cluster."""
-        return ClusterWording(self._planned, self._rebuild)
-
-    @cached_property
     def _decision(self) -> ClusterDecision:
         return ClusterDecision(
             planned=self._planned,
-            words=self._words,
+            words=ClusterWording(self._planned, self._rebuild),
             rebuild=self._rebuild,
             timeline=self._timeline,
             stated=self._stated,
@@ -145,7 +140,7 @@ class Evaluation(Verdict[ClusterModel]):
             return []
         period = decision.period(decision.horizon)
         head = f"Enough for {period} of growth" if period else "Enough for this load"
-        return [change_text(self._words, head, decision.fix, self.cost)]
+        return [change_text(decision.words, head, decision.fix, self.cost)]
 
     @cached_property
     def _chance_text(self) -> str:

@@ -47,7 +47,7 @@ class ScenarioEvaluation(Evaluation):
         if decision.is_only_overdue:
             return super()._finding
         miss = decision.largest_miss
-        median_failure_text = self._words.failure(miss) if miss else ""
+        median_failure_text = decision.words.failure(miss) if miss else ""
         return joined(median_failure_text, f"{met_clause}, but the plan requires {format_share(decision.confidence)}.")
 
     @cached_property
@@ -57,5 +57,5 @@ class ScenarioEvaluation(Evaluation):
         if decision.fix is None and decision.search.over_budget is None:
             return [] if self.holds else [f"No number of nodes is enough in {confidence} of the scenarios."]
         head = f"Enough in {confidence} of the scenarios" if self.holds else ""
-        paragraphs = fix_paragraphs(self._words, self._planned, decision.search, head)
+        paragraphs = fix_paragraphs(decision.words, self._planned, decision.search, head)
         return [joined(*paragraphs, horizon_text(decision.search, decision.period(decision.horizon)))]

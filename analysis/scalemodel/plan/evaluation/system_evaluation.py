@@ -106,15 +106,10 @@ class SystemEvaluation(Verdict[SystemModel]):
         return confirm_headroom(self._modelled) if is_simulated else Confirmation(self.system._corrections)
 
     @cached_property
-    def _words(self) -> SystemWording:
-        """The clauses about the system."""
-        return SystemWording(self._planned)
-
-    @cached_property
     def _decision(self) -> SystemDecision:
         return SystemDecision(
             planned=self._planned,
-            words=self._words,
+            words=SystemWording(self._planned),
             rebuild=corrected_rebuild(self._rebuild, self._confirmation.corrections),
             timeline=self._timeline,
             stated=self._stated,

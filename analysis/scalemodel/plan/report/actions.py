@@ -100,7 +100,7 @@ def _deadline(verdict: Verdict[Any]) -> str:
 def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[Action]:
     """Yield the actions of a verdict. `remaining` is the verdict after the recommended change."""
     decision = verdict._decision
-    contradictions = sample_warnings(verdict._caveats.sample_checks)
+    contradictions = sample_warnings(verdict._decision.sample_checks)
     for warning in verdict.file_warnings:
         subject = "history" if decision.timeline.readings else "peak"
         yield _warning(Urgency.INPUT, f"Check the {'samples' if warning in contradictions else subject}.", warning)
