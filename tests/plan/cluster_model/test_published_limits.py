@@ -102,12 +102,21 @@ def test_a_move_to_keyspaces_leaves_only_these_levels_behind(levels, reads):
         plan.replace(system="keyspaces", consistency={"reads": "QUORUM"})
 
 
+def test_a_move_to_keyspaces_keeps_the_writes_if_it_leaves_the_reads_behind():
+    levels = {"reads": "ALL", "writes": "LOCAL_QUORUM"}
+    plan = Plan.of(system="cassandra", workload=LIGHT_LOAD, cluster={"nodes": 6, "capacity": 9000}, consistency=levels)
+    assert plan.replace(system="keyspaces").value("consistency") == {"writes": "LOCAL_QUORUM"}
+
+
 def test_a_table_also_leaves_only_a_rejected_level_behind():
     tables = {"carts": {"share": 0.5, "consistency": {"reads": "ONE", "writes": "ALL"}}}
     plan = Plan.of(
         system="cassandra", workload=LIGHT_LOAD, cluster={"nodes": 6, "machine": "i4i.xlarge"}, tables=tables
     )
-    assert plan.replace(system="keyspaces").value("tables.carts.consistency") == {"reads": "ONE"}
+    assert plan.replace(system="keyspaces").value("tables.carts.consistency") == {
+        "reads": "ONE",
+        "writes": "LOCAL_QUORUM",
+    }
 
 
 @pytest.mark.parametrize(("nodes", "holds"), [(60, True), (61, False)])
