@@ -1,4 +1,4 @@
-"""What a review takes from its base: the doubts that both have, and the replicas of a reading."""
+"""A base excuses nothing: a file that fails alone also fails as a change."""
 
 import json
 
@@ -16,53 +16,48 @@ OBSERVED = GUESSED + 'observed = { rate = 60_000, nodes = 9, machine = "i4i.2xla
 
 @pytest.fixture
 def reviewed(tmp_path):
-    def review(base, text):
+    """Return the function that checks a plan against a base, and makes sure that it has the same status alone."""
+
+    def review(base, text, *options):
         (tmp_path / "base.toml").write_text(base, encoding="utf-8")
         (tmp_path / "plan.toml").write_text(text, encoding="utf-8")
-        result = check("--base", str(tmp_path / "base.toml"), "--output-format", "json", path=tmp_path / "plan.toml")
-        return result.exit_code, json.loads(result.stdout)[0]
+        result = check("--base", str(tmp_path / "base.toml"), *options, path=tmp_path / "plan.toml")
+        assert result.exit_code == check(path=tmp_path / "plan.toml").exit_code
+        return result
 
     return review
 
 
-@pytest.mark.parametrize(
-    ("old", "new", "status"),
-    [
-        ("nodes = 9", "nodes = 9", 0),
-        ("nodes = 9", "nodes = 12", 0),
-        ("30_000", "28_000", 0),
-        ("nodes = 9", "nodes = 6", 1),
-        ("30_000", "32_000", 1),
-        ("70%", "68%", 1),
-    ],
-)
-def test_a_doubt_of_the_base_stops_only_a_change_that_deepens_it(reviewed, old, new, status):
-    """The nodes need 31.8 of 72 vCPUs by default, and 17 nodes at three times that."""
-    exit_code, review = reviewed(GUESSED, GUESSED.replace(old, new))
-    assert (exit_code, review["holds"], review["confirmed"]) == (status, True, False)
+@pytest.mark.parametrize(("nodes", "rate"), [(9, 30_000), (12, 30_000), (9, 32_000), (6, 19_000)])
+def test_a_fact_that_the_base_also_lacks_stops_a_change(reviewed, nodes, rate):
+    """The base needs 31.8 of its 72 vCPUs by default, and 17 nodes at three times that."""
+    changed = GUESSED.replace("nodes = 9", f"nodes = {nodes}").replace("30_000", str(rate))
+    result = reviewed(GUESSED, changed, "--output-format", "json")
+    (review,) = json.loads(result.stdout)
+    assert (result.exit_code, review["holds"], review["confirmed"], review["passed"]) == (1, True, False, False)
     assert review["keys_to_state"] == {"observed.cpu": None}
-    assert any("not confirmed (state observed.cpu)" in note for note in review["notes"]) == (status == 0)
 
 
-def test_a_doubt_that_the_base_lacks_stops_a_change(reviewed):
-    exit_code, review = reviewed(GUESSED.replace("nodes = 9", "nodes = 24"), GUESSED.replace("nodes = 9", "nodes = 12"))
-    assert (exit_code, review["keys_to_state"]) == (1, {"observed.cpu": None})
+def test_a_review_names_the_fact_once_and_says_where_to_read_it(reviewed):
+    output = " ".join(reviewed(GUESSED, GUESSED.replace("nodes = 9", "nodes = 12")).output.split())
+    assert output.count("observed.cpu") == output.count("Read the CPU of the busiest node") == 1
 
 
-def test_first_replicas_are_reviewed_with_the_reading_of_the_base(reviewed):
-    changed = OBSERVED + "placement.replicas = 4\n"
-    exit_code, review = reviewed(OBSERVED, changed)
-    assert (exit_code, review["holds"]) == (1, True)
-    assert review["problems"] == [
-        "observed.replicas is missing, so the reading is judged with the replicas of the base."
-    ]
-    assert [row["key"] for row in review["base"]["inputs"]] == ["placement.replicas"]
-    _, completed = reviewed(OBSERVED, changed.replace('cpu = "30%"', 'cpu = "30%", replicas = 3'))
-    assert completed["problems"] == []
-    assert completed["headroom"] == review["headroom"] < review["base"]["headroom"]
+def test_the_change_that_states_the_fact_passes(reviewed):
+    assert reviewed(GUESSED, OBSERVED).exit_code == 0
 
 
-def test_a_first_single_replica_is_a_weaker_target(reviewed):
-    exit_code, review = reviewed(OBSERVED, OBSERVED + "placement.replicas = 1\n")
-    assert exit_code == 1
-    assert [target["name"] for target in review["base"]["targets"] if target["weaker"]] == ["acknowledged writes"]
+@pytest.mark.parametrize("replicas", [1, 5])
+def test_first_replicas_beside_a_reading_are_told_the_line_to_add(reviewed, replicas):
+    result = reviewed(OBSERVED, OBSERVED + f"placement.replicas = {replicas}\n")
+    assert result.exit_code == 2
+    assert "replicas = 3 (the default)" in " ".join(result.output.split())
+
+
+def test_a_first_single_replica_is_a_weaker_target_with_that_line_too(tmp_path):
+    changed = OBSERVED.replace('cpu = "30%"', 'cpu = "30%", replicas = 3') + "placement.replicas = 1\n"
+    (tmp_path / "base.toml").write_text(OBSERVED, encoding="utf-8")
+    (tmp_path / "plan.toml").write_text(changed, encoding="utf-8")
+    result = check("--base", str(tmp_path / "base.toml"), path=tmp_path / "plan.toml")
+    assert result.exit_code == 1
+    assert "Target weakened: acknowledged writes" in result.output

@@ -96,8 +96,8 @@ def test_a_warning_whose_figures_move_is_shown_again():
 
 
 def test_a_guess_that_reverses_a_pass_is_explained_although_the_base_has_it():
-    set_base(GUESSED.replace("nodes = 12", "nodes = 9"))
-    change(("nodes = 12", "nodes = 6"), text=GUESSED)
+    set_base(GUESSED.replace("nodes = 12", "nodes = 6"))
+    change(("nodes = 12", "nodes = 9"), text=GUESSED)
     assert ESTIMATE in shown("text")
     text = changed("text")
     assert "NOT CONFIRMED (state observed.cpu)" in text

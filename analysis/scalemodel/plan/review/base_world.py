@@ -9,7 +9,6 @@ from typing import Any
 from ..._planner.checks import Check
 from ...errors import InputError
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
-from ..evaluation.decision import Decision
 from ..file.descriptions.observed_design import value_of
 from ..file.inputs.key_kinds import KEY_KINDS, entry_of
 from ..file.inputs.stated_speeds import MachineChange
@@ -44,8 +43,8 @@ def review_in_base_world(review: Review, old: Version, new: Version, policy: Rev
     former, names = _in_base_world(_former_values(paths, old, new), rates, old, new)
     setback = next(_setbacks(former, old, policy), "") if names else ""
     counts_orders = changes_design or former.decision.timeline.lead_time is not None
-    if not setback and counts_orders and _time_to_order(former.decision) < _time_to_order(old.decision):
-        if math.isfinite(_time_to_order(new.decision)):
+    if not setback and counts_orders and _time_to_order(former) < _time_to_order(old):
+        if math.isfinite(_time_to_order(new)):
             review.problems.append(Problem("This change makes an order overdue.", SIZE_KEYS))
             return
         setback = "an order is overdue"
@@ -60,32 +59,14 @@ def _setbacks(version: Version, base: Version, policy: ReviewPolicy) -> Iterator
     """Say where a version misses a raised target, or misses any by more than the base. Orders are left out."""
     decision: Any = version.decision
     known_events = {"", *base.decision.planned.demand.events}
-    for check in _worse_checks(decision.missed, base.decision.checks):
-        if check.situation.event in known_events:
+    base_checks = {_identity(check): check for check in base.decision.checks if check.binding}
+    for check in decision.missed:
+        if check.situation.event in known_events and _is_worse(check, base_checks.get(_identity(check))):
             yield f"it fails: {decision.words.breach(check)}"
     if _excess_scenarios(version) > _excess_scenarios(base):
         yield "it fails: too many scenarios miss a target"
     if any(headroom_problems(version, policy)) and version.headroom < base.headroom:
         yield "it misses --min-headroom"
-
-
-def has_only_doubts_of(base: Version, version: Version) -> bool:
-    """Return whether the base lacks each fact that a version does, and misses as much at that fact's adverse end."""
-    base_doubts = {estimate.variation.name: estimate for estimate in base.decision.unconfirmed}
-    for doubt in version.decision.unconfirmed:
-        before = base_doubts.get(doubt.variation.name)
-        if before is None or not set(doubt.missing_keys) <= set(before.missing_keys):
-            return False
-        old = base.decision.at(before.end)
-        new = version.decision.at(doubt.end)
-        if _worse_checks(new.missed, old.checks) or _time_to_order(new) < _time_to_order(old):
-            return False
-    return True
-
-
-def _worse_checks(missed: Sequence[Check], base_checks: Sequence[Check]) -> list[Check]:
-    before = {_identity(check): check for check in base_checks if check.binding}
-    return [check for check in missed if _is_worse(check, before.get(_identity(check)))]
 
 
 def _identity(check: Check) -> tuple[str, str, str]:
@@ -104,11 +85,11 @@ def _excess_scenarios(version: Version) -> float:
     return max(decision.confidence - decision.scenarios.kept, 0.0) if version.evaluation._has_scenarios else 0.0
 
 
-def _time_to_order(decision: Decision[Any]) -> float:
+def _time_to_order(version: Version) -> float:
     """Return the seconds until the month of the first order, less the lead time. Infinite unless it is overdue."""
-    outlook = decision.outlook
+    outlook = version.decision.outlook
     month = None if outlook is None else outlook.first_shortage
-    lead_time = decision.timeline.lead_time or 0.0
+    lead_time = version.decision.timeline.lead_time or 0.0
     if outlook is None or month is None or not outlook.calendar.deadline(month, lead_time).passed:
         return math.inf
     return month * MONTH - lead_time
