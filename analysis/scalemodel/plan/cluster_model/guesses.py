@@ -9,34 +9,6 @@ from ..._base.mapping import FrozenMapping
 from ...display import format_share
 from ..wording.text import counted, listed
 
-GuessName = Literal[
-    "cpu",
-    "lower_bound",
-    "volume",
-    "page_cache",
-    "hit_ratio",
-    "popularity",
-    "latency",
-    "tail",
-    "contention",
-    "routing",
-    "downtime",
-    "failovers",
-    "object_size",
-    "key_length",
-    "clients",
-    "zones",
-    "burst",
-    "regions",
-    "placement",
-    "samples",
-    "round_trips",
-    "peak",
-    "read_fraction",
-    "endpoint",
-    "copies",
-]
-
 TargetKind = Literal["latency", "load", "connections", "availability", "other"]
 """What a target limits. "load" is the utilisation, a quota or the recovery. The cost and the disk are "other"."""
 
@@ -132,7 +104,7 @@ class Guess(NamedTuple):
     verb: str = "Measure"
 
 
-GUESSES: Mapping[GuessName, Guess] = {
+GUESSES: Mapping[str, Guess] = {
     "cpu": Guess(
         subject="the CPU time per request",
         label="CPU time per request",
@@ -381,11 +353,6 @@ class End[T]:
     value: str = ""
     value_in: Callable[[T], str] | None = None
 
-    @property
-    def text(self) -> str:
-        """The label with its value."""
-        return f"{self.label} ({self.value})" if self.value else self.label
-
 
 @dataclass(frozen=True, eq=False)
 class Variation[T]:
@@ -426,7 +393,7 @@ class Variation[T]:
         What the plan must state, if that is not `key`. It is given by component, and a cluster has an empty name.
     """
 
-    name: GuessName
+    name: str
     favourable: End[T] | None
     adverse: End[T] | None
     value: str = ""

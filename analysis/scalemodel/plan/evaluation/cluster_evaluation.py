@@ -120,12 +120,9 @@ class Evaluation(Verdict[ClusterModel]):
     @property
     def _missed_lines(self) -> list[str]:
         """One line for each missed target, with its values."""
-        cannot_tolerate = any(check.target == TOLERATE_TARGET for check in self._decision.missed)
-        return (
-            [cannot_lose(self.model.design, self.targets), *super()._missed_lines]
-            if cannot_tolerate
-            else super()._missed_lines
-        )
+        if any(check.target == TOLERATE_TARGET for check in self._decision.missed):
+            return [cannot_lose(self.model.design, self.targets), *super()._missed_lines]
+        return super()._missed_lines
 
     @property
     def _later_dead_end(self) -> str:

@@ -1,28 +1,6 @@
-"""Format costs with their currency, and format headroom and relative changes."""
+"""Format headroom and relative changes."""
 
 import math
-
-from ..cluster_model.state.costs import currency_of
-from ..wording.text import per_year
-from .cluster_evaluation import Evaluation
-
-NO_CURRENCY = "per year"
-"""The unit of costs that come from a plan's own prices."""
-
-
-def _currency(evaluation: Evaluation | None) -> str:
-    return "" if evaluation is None else currency_of(evaluation.model.design)
-
-
-def unit_of(evaluation: Evaluation | None) -> str:
-    """Return the unit of a design's costs, with their currency where it is known."""
-    currency = _currency(evaluation)
-    return f"{currency}/year" if currency else NO_CURRENCY
-
-
-def amount(cost: float | None, evaluation: Evaluation | None) -> str:
-    """Write a cost: "$32,800/year". Return an empty string if it is unknown."""
-    return "" if cost is None or cost != cost else per_year(cost, _currency(evaluation))
 
 
 def percent_text(share: float, sign: str = "") -> str:

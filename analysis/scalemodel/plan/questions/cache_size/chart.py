@@ -9,7 +9,6 @@ lazy from matplotlib.axes import Axes
 from ....display import PALETTE, axes, format_count
 from ....units import GB, MB, GiB, KiB, MiB, kB
 from ...cluster_model.moves.changes import is_in_decimal_units
-from ...evaluation.figures import unit_of
 from .analysis import CacheAnalysis
 from .sized_cache import CacheOption
 
@@ -44,10 +43,11 @@ def draw_costs(sizing: CacheAnalysis, ax: Axes | None) -> Axes:
         ax.set_xlim(0.1, 10)  # a logarithmic axis needs limits
         ax.text(0.5, 0.5, "No cache size meets the targets", ha="center", transform=ax.transAxes)
 
+    currency = sizing.decision.words.currency
     ax.set(
         xscale="log",
         xlabel=f"cache size ({unit_name})",
-        ylabel=f"cost ({unit_of(sizing.evaluation)})",
+        ylabel=f"cost ({currency}/year)" if currency else "cost (per year)",
         ylim=(0, TOP_MARGIN * highest_cost or 1.0),
     )
     ax.yaxis.set_major_formatter(lambda cost, _: format_count(cost))

@@ -12,7 +12,7 @@ from ...cluster_model.checks.explanation import largest_cause
 from ...cluster_model.checks.measurements import TOLERATE_TARGET
 from ...cluster_model.checks.targets import availability_text
 from ...cluster_model.design.design import Design
-from ...cluster_model.guesses import LATENCY_UNCERTAINTY, GuessName
+from ...cluster_model.guesses import LATENCY_UNCERTAINTY
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.layouts import own_replica_setting
 from ...cluster_model.moves.sizes import size_text
@@ -335,7 +335,7 @@ def _better_figures(option: EvaluatedOption, other: EvaluatedOption) -> Iterator
         )
 
 
-def _differ_by_guess(name: GuessName, option: EvaluatedOption, other: EvaluatedOption) -> bool:
+def _differ_by_guess(name: str, option: EvaluatedOption, other: EvaluatedOption) -> bool:
     """Return whether two options have different stores, and one of them leaves a figure to its store's default."""
     options = (option, other)
     systems, other_systems = ([design.placing.system for design in item.figures.stores.values()] for item in options)
