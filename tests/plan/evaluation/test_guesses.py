@@ -345,6 +345,5 @@ def test_a_new_cap_does_not_hide_less_hardware_from_the_gate(tmp_path, before, a
     path.write_text(CAPPED.format(keys=after), encoding="utf-8")
     assert read_plan(path).evaluate().holds
     result = CliRunner().invoke(main, ["check", str(path), "--base", str(base)])
-    assert result.exit_code == (not passes)
-    assert result.output.startswith(f"{path}: {'PASS' if passes else 'FAIL'}")
-    assert ("like the base, this pass is not confirmed (state observed.iops)" in one_line(result.output)) == passes
+    assert result.exit_code == 1
+    assert result.output.startswith(f"{path}: {'NOT CONFIRMED (state observed.iops)' if passes else 'FAIL'}")
