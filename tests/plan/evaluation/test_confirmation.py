@@ -14,6 +14,9 @@ from paths import ROOT
 from scalemodel import Plan, read_plan
 from scalemodel.cli import main
 from scalemodel.plan import SystemPlan, optimize_robust
+from scalemodel.plan.cluster_model.guesses import End, Variation
+from scalemodel.plan.evaluation.estimates.estimate_wording import estimate_sentence, state_clause
+from scalemodel.plan.evaluation.estimates.estimates import Estimate
 
 ON_A_VOLUME = """\
 system = "postgresql"
@@ -298,3 +301,19 @@ def test_each_key_to_state_is_named_once(tmp_path, text):
     verdict = read_plan(path).evaluate()
     for key in verdict.to_dict()["keys_to_state"]:
         assert [output.count(key) for output in (str(verdict), verdict.verdict, check(path).output)] == [1, 1, 1]
+
+
+@pytest.mark.parametrize("count", [4, 5, 6, 9])
+def test_keys_that_the_first_line_only_counts_are_named_below_it(count):
+    keys = {f"db{number}": f"stores.db{number}.observed.cpu" for number in range(count)}
+    slower = End("slower nodes")
+    estimates = [Estimate(Variation("cpu", None, slower, components=keys), slower, "it fails", "verdict", tuple(keys))]
+    text = f"{state_clause(estimates)} {estimate_sentence(estimates, estimates)}"
+    assert [text.count(key) for key in keys.values()] == [1] * count
+
+
+def test_the_end_of_a_guess_has_the_value_of_the_advised_design():
+    end = End("the lowest likely hit ratio", value="90%")
+    estimate = Estimate(Variation("hit_ratio", None, end), end, "it fails", "advice")
+    assert estimate.end_text == "the lowest likely hit ratio (90%)"
+    assert estimate._replace(advised_value="80%").end_text == "the lowest likely hit ratio (80%)"
