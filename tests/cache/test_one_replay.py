@@ -295,7 +295,32 @@ def test_a_ttl_of_java_expires_in_every_replay(tmp_path, ttl, hits):
     assert system_hits(system_with(path, {"objects": 2})) == hits
 
 
-@pytest.mark.parametrize("ttl", ["2030-01-01T00:00:00Z", "PX 86400000", "default", "max-age=0"])
+@pytest.mark.parametrize(
+    ("header", "hits"),
+    [
+        *((header, [0, 1, 1, 0, 1]) for header in ("max-age=60, public", "s-maxage=60", "max-age=0, S-MaxAge=60")),
+        ('no-cache="Set-Cookie, private", max-age="60", stale-if-error=900', [0, 1, 1, 0, 1]),
+        *((header, [0] * 5) for header in ("max-age=0", "private, max-age=60", "no-store", "public,no-cache")),
+        ("max-age=60, s-maxage=0", [0] * 5),
+    ],
+)
+def test_cache_control_is_read_as_by_a_shared_cache(tmp_path, header, hits):
+    times = [1_800_000_000 + second for second in (0, 0, 59, 60, 61)]
+    path = saved(pd.DataFrame({"key": "/a", "method": "GET", "time": times, "ttl": header}), tmp_path)
+    trace = Trace.read(path)
+    for policy in ("lru", "fifo"):
+        assert simulate(trace, policy, 1).hit.tolist() == hits
+    for curve in (miss_ratio_curve(trace), read_lru_curve(path)):
+        assert curve.at(1) == pytest.approx(1 - sum(hits) / 5)
+    assert system_hits(system_with(path, {"objects": 2})) == pytest.approx(sum(hits) / 5)
+
+
+def test_dates_are_enough_for_a_response_that_is_never_reused():
+    log = pd.DataFrame({"date": "2026-03-01", "op": "GET", "key": ["/a", "/b"] * 2})
+    assert simulate(log.assign(ttl=["no-store", "max-age=86400"] * 2), "lru", 2).hit.tolist() == [0, 0, 0, 1]
+
+
+@pytest.mark.parametrize("ttl", ["2030-01-01T00:00:00Z", "PX 86400000", "default", "public"])
 def test_a_ttl_that_cannot_be_read_expires_nothing_and_is_named(tmp_path, ttl):
     path = saved(pd.DataFrame({"key": "a", "op": ["set", "get"], "time": [0, 3600], "ttl": [ttl, ""]}), tmp_path)
     with pytest.warns(UserWarning, match="no key expires"):

@@ -8,6 +8,7 @@ has an error status.
 import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
+lazy from urllib.request import parse_http_list
 
 import numpy as np
 from numpy.typing import NDArray
@@ -104,6 +105,24 @@ def kind_of_method(label: str) -> int:
     if "get" in words or not method:
         return kind | HAS_CONTENT
     return kind | HAS_OTHER_METHOD | MUST_MISS | (REMOVES if {"delete", "purge"} & set(words) else 0)
+
+
+def shared_lifetime(cache_control: str) -> float | None:
+    """Return the seconds for which a shared cache may reuse a response, by RFC 9111; None if the header is silent.
+
+    Examples
+    --------
+    >>> [*map(shared_lifetime, ["max-age=60, public", "max-age=9, s-maxage=60", "private, max-age=60", "public"])]
+    [60.0, 60.0, 0.0, None]
+    """
+    directives = [directive.strip(' "').lower() for directive in parse_http_list(cache_control)]
+    if {"private", "no-cache", "no-store"}.intersection(directives):  # with a value, they only concern some headers
+        return 0.0
+    for name in ("s-maxage", "max-age"):
+        for directive in directives:
+            if age := re.fullmatch(rf'{name}="?(-?\d+)', directive):
+                return max(float(age[1]), 0.0)
+    return None
 
 
 def _status_code(label: str) -> int:
