@@ -12,6 +12,7 @@ from split_traces import START, drifting_requests, split, write_parts
 
 from scalemodel import cache
 from scalemodel.cache import miss_ratio_curve, read_lru_curve
+from scalemodel.cache.file_sampler import SampleDesign
 from scalemodel.errors import InputError, InputTypeError
 from scalemodel.hashing import hash_keys
 from scalemodel.workload import Trace, file_runs, formats, merged_files, run_merge
@@ -203,3 +204,14 @@ def test_the_keys_of_posts_take_no_place_in_a_sample(tmp_path):
     curve = read_lru_curve(tmp_path, rate=0.5)
     assert (curve.method, curve.sizes[-1]) == ("shards", 200)
     assert curve.compulsory == pytest.approx((1000 + 200) / 3000)
+
+
+def test_sampling_ends_at_the_first_run_of_the_log_of_a_cache(tmp_path, monkeypatch):
+    monkeypatch.setattr(formats, "BLOCK_RECORDS", 1_000)
+    monkeypatch.setattr(file_runs, "RUN_ROWS", 2_000)
+    write_parts(tmp_path, commands(), "parquet")
+    hashed_rows = []
+    hashes = SampleDesign.hashes
+    monkeypatch.setattr(SampleDesign, "hashes", lambda self, keys: hashed_rows.append(len(keys)) or hashes(self, keys))
+    assert read_lru_curve(tmp_path, rate=RATE).method == "exact"
+    assert sum(hashed_rows) == 2_000

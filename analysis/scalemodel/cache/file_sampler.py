@@ -26,7 +26,7 @@ from ..workload.counted import Counted
 from ..workload.file_order import ORDERS
 from ..workload.file_runs import FileReader, RunSamples, SortedRun, TraceFile
 from ..workload.file_set import FileSet, hashes_of
-from ..workload.fills import EXAMINED_REQUESTS, has_cache_commands, has_fills
+from ..workload.fills import EXAMINED_REQUESTS, has_cache_commands, has_fills, is_cache_log
 from ..workload.merged_files import MergedFiles
 from ..workload.operations import COUNTS, FOREIGN, GET, STORES
 from ..workload.origin import Origin
@@ -43,6 +43,10 @@ SAMPLED_ROWS_PER_MARKER = 10
 """The rows that are kept only for their spans add about a tenth to the samples. This is an assumption."""
 
 
+class CacheLog(Exception):
+    """Only the reads of a log count, and the design has no use for its samples."""
+
+
 class SampleDesign(NamedTuple):
     """Which requests are kept.
 
@@ -52,12 +56,15 @@ class SampleDesign(NamedTuple):
         Whether the sampled requests get `spans`, which locate them in the whole trace.
     needs_sizes : bool
         Whether a file without sizes is refused, before all of it is read.
+    stops_at_cache_log : bool
+        Whether the first run that shows the log of a cache raises `CacheLog`, which spares the rest of the files.
     """
 
     sampling: Sampling
     seed: int = 0
     with_spans: bool = False
     needs_sizes: bool = False
+    stops_at_cache_log: bool = False
 
     def hashes(self, keys: Any) -> Words:
         """Return the hashes that replace some keys."""
@@ -106,6 +113,11 @@ class TraceTotals:
     def reads(self) -> int:
         """The number of operations that count in a cache's log."""
         return int(self.operation_counts[self.operations[self.operations & COUNTS > 0]].sum())
+
+    @property
+    def has_reads_and_other_effects(self) -> bool:
+        """Whether it matters that only reads count."""
+        return bool(self.reads) and not (self.operations % FOREIGN | STORES == GET).all()
 
 
 @dataclass
@@ -220,8 +232,7 @@ class SampledFiles:
 
     def counts_reads(self) -> bool:
         """Return whether it is a cache's log with both reads and other effects, as `Trace._reads` asks."""
-        has_only_reads = (self.totals.operations % FOREIGN | STORES == GET).all()
-        return self._is_cache_log and bool(self.totals.reads) and not has_only_reads
+        return self._is_cache_log and self.totals.has_reads_and_other_effects
 
     def note(self) -> str:
         """Return what an answer says about the files, once they have been merged."""
@@ -310,6 +321,13 @@ def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
     if design.needs_sizes and requests.sizes is None:
         raise InputError(NO_SIZES)
     sample.totals.count(requests)
+    if (
+        design.stops_at_cache_log
+        and sample.totals.has_reads_and_other_effects
+        and not is_http_log(sample.totals.kind_counts)
+        and is_cache_log(requests.keys.view(np.int64), requests.operations)
+    ):
+        raise CacheLog
     if requests.operations is not None and (sample.opening is None or run.start < sample.opening.start):
         opening = run.take(np.arange(min(run.requests, EXAMINED_REQUESTS)))
         names = {"keys", "sizes", "operations", "times", "moments"} & set(opening.columns)
