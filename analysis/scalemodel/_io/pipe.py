@@ -21,7 +21,9 @@ MAX_BYTES_IN_MEMORY = 2**25
 """This much of a pipe is always kept. If more must be kept, it goes to a temporary file."""
 
 IS_WINDOWS = sys.platform == "win32"
+
 POLL_SECONDS = 0.001
+"""Windows cannot wait for a pipe that does not block. This pause frees the CPU, and hardly delays the next read."""
 
 
 def is_pipe(path: Path) -> bool:

@@ -11,6 +11,7 @@ from .analysis import PortfolioAnalysis
 from .wording import quarter_labels
 
 MAX_QUARTER_LABELS = 6
+"""Keeps the labels of a long budget apart in a chart that is 390 px wide."""
 
 
 def draw(analysis: PortfolioAnalysis, ax: Axes | None = None) -> Axes:

@@ -10,6 +10,7 @@ from ..system_model.confirmation import confirm
 from ..system_model.model import SystemModel
 
 MAX_CACHED_GROUPS = 1024
+"""Most designs of a search share all groups but one, so each is sized once. This assumed limit only bounds memory."""
 
 
 def cheapest(system: System) -> System | None:
