@@ -6,9 +6,9 @@ import math
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from decimal import Decimal
-from functools import cache, lru_cache
+from functools import cache, cached_property, lru_cache
 from itertools import combinations
 from pathlib import Path
 from typing import NamedTuple
@@ -81,6 +81,8 @@ _OTHER_QUANTITY = re.compile(rf"(?:{_NUMBER})[-\s]*(?:%|(?:years?|yrs?|y|months?
 _HEADER_UNITS = re.compile(
     rf"(?:{_SIZE_UNIT}|{_CURRENCY}|{'|'.join(_PERIODS)}|per|in|h|hr|hour|day|mo|month|yr|year)", re.IGNORECASE
 )
+
+_remembered = lru_cache(maxsize=1024)  # a list has far fewer distinct sizes and headers than rows
 
 
 class Machine(NamedTuple):
@@ -244,6 +246,7 @@ def _is_reserved_header(header: str) -> bool:
     return set(without_units(_TERM.sub("", header)).split()) - {"linux", "price", "cost"} == {"reserved"}
 
 
+@_remembered
 def _is_on_demand_header(header: str) -> bool:
     return "ondemand" in "".join(_words(header))
 
@@ -286,15 +289,16 @@ def memory_price() -> float:
 
 @dataclass(frozen=True)
 class PriceCell:
-    """A value of a price list, with the context needed to read it."""
+    """A value of a price list, with the context needed to read it. Equal cells of different machines are read once."""
 
     text: str
     header: str
-    subject: str
+    subject: str = field(compare=False)
     """How messages name the value, such as "price of i4i.large"."""
     decimal: str
     """The decimal sign of its column; empty if the list does not show one."""
 
+    @_remembered
     def count(self) -> float:
         """Return a number that may be followed by words, such as "2 vCPUs"."""
         match = re.fullmatch(rf"({_NUMBER})(?:\s*[^\d\s.,-].*)?", self.text)
@@ -302,6 +306,7 @@ class PriceCell:
             raise self._unreadable("a number, such as 8")
         return _check.number(float(self._number(match[1])), self.subject)
 
+    @_remembered
     def size(self) -> float:
         """Return bytes. The unit comes from the cell, else from the header, and is GiB by default."""
         match = _SIZE.fullmatch(self.text)
@@ -312,11 +317,12 @@ class PriceCell:
         number = self._number(match["number"], small=unit.lower().startswith(("t", "p")))
         return int(match["before"] or match["after"] or 1) * quantity(f"{number}e0 {unit}", "bytes", self.subject)
 
-    @property
+    @cached_property
     def period(self) -> float | None:
         """The seconds that a price is for, from the cell or else from the header; None if neither states them."""
         return _period(re.sub(r"\([^)]*\)?", _unless_remark, self.text)) or header_period(self.header)
 
+    @_remembered
     def yearly_price(self, default_period: float | None = None) -> float:
         """Return the price per year. The period comes from the cell, else from the header, and is a year by default."""
         match = _PRICE.fullmatch(self.text)
@@ -424,6 +430,7 @@ def _period(text: str) -> float | None:
     return None
 
 
+@_remembered
 def header_period(header: str) -> float | None:
     """Return the seconds that the prices in a column are for, if its header says so."""
     words = _words((_TERM.sub("", header) if "reserved" in header.lower() else header).replace("/", " per "))
