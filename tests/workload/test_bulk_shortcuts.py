@@ -19,7 +19,7 @@ from scalemodel.workload import Empirical, Trace, formats
 from scalemodel.workload._kernels.monitor import FIELDS, find_fields
 from scalemodel.workload._kernels.numbering import by_slot
 from scalemodel.workload.file_runs import SortedRun
-from scalemodel.workload.logs import _substrings
+from scalemodel.workload.logs import _substrings, monitor_requests
 from scalemodel.workload.trace import _with_ttls_of_writes
 
 QUOTED = r'"((?:[^"\\]|\\.)*)"'
@@ -161,3 +161,20 @@ def test_the_start_of_a_table_is_that_of_its_first_block(rows, row):
     start = table.first_block(["key", "time"], rows)
     for name, column in next(table.blocks(["key", "time"])).items():
         assert start[name][:rows].equals(column[:rows])
+
+
+@pytest.mark.parametrize("direction", [1, -1], ids=["oldest first", "newest first"])
+def test_the_keys_of_commands_with_several_are_found_in_one_block(direction):
+    keys_by_command = {
+        r'"MGET" "a" "" "b\"" "c\\"': ["a", r"b\"", r"c\\"],
+        '"mget" "d" "e" "cut': ["d", "e"],
+        '"GET" "f"': ["f"],
+        '"MSET" "g" "1" "h" "2"': ["g", "h"],
+        '"OBJECT" "freq" "x"': [],
+        '"BLPOP" "i" "j" "0"': ["i", "j"],
+        '"ZUNIONSTORE" "k" "2" "l" "m" "WEIGHTS" "1" "2"': ["k", "l", "m"],
+        '"XREADGROUP" "GROUP" "streams" "me" "STREAMS" "n" "o" ">" ">"': ["n", "o"],
+    }
+    lines = [f"{1000 + i}.5 [0 lua] {command}" for i, command in enumerate(keys_by_command)]
+    ((entries, _, _),) = monitor_requests([pa.array(lines[::direction])])
+    assert entries.key.to_pylist()[::direction] == [key for keys in keys_by_command.values() for key in keys]

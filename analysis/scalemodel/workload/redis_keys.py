@@ -1,5 +1,12 @@
 """The keys of the Redis commands whose only key is not their first argument."""
 
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+
+from .._base.arrays import Bools
+
 _WITHOUT_KEYS = (
     *("ACL", "FUNCTION", "MODULE", "OBJECT", "PUBSUB", "XGROUP", "XINFO", "PFDEBUG"),  # they start with a subcommand
     *("EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO"),  # MONITOR also logs the commands of a script
@@ -33,23 +40,42 @@ COMMANDS = (*_KEY_POSITIONS, *_COUNT_POSITIONS, *_FIRST_OPTIONS)
 
 def is_lone_argument_a_key(command: str) -> bool:
     """Return whether a command that has only one argument has it as its key."""
-    return command not in COMMANDS or keys_of(command, ["key"]) == ["key"]
+    return command not in COMMANDS or 0 in _key_positions(command, ["key"])
 
 
-def keys_of(command: str, arguments: list[str]) -> list[str]:
-    """Return the keys among the arguments of one of the `COMMANDS`.
+def are_keys(commands: Any, arguments: Any) -> Bools:
+    """Return which values in an Arrow array of lists are keys, given a dictionary array of `COMMANDS`."""
+    starts = np.asarray(arguments.offsets)
+    codes = np.asarray(commands.indices)
+    is_key = np.zeros(starts[-1], bool)
+    for code in np.unique(codes):
+        command = commands.dictionary[code].as_py()
+        rows = np.flatnonzero(codes == code)
+        if command in _KEY_POSITIONS:  # only the number of its arguments matters
+            counts = starts[rows + 1] - starts[rows]
+            for count in np.unique(counts):
+                is_key[starts[rows[counts == count], None] + np.arange(count)[_KEY_POSITIONS[command]]] = True
+        else:
+            calls = zip(starts[rows].tolist(), arguments.take(rows).to_pylist(), strict=True)
+            is_key[[start + position for start, words in calls for position in _key_positions(command, words)]] = True
+    return is_key
+
+
+def _key_positions(command: str, arguments: list[str]) -> Sequence[int]:
+    """Return the positions of the keys among the arguments of one of the `COMMANDS`.
 
     Examples
     --------
-    >>> keys_of("MSET", ["a", "1", "b", "2"]), keys_of("XREAD", ["COUNT", "5", "streams", "a", "b", "0", "0"])
-    (['a', 'b'], ['a', 'b'])
+    >>> [*_key_positions("MSET", ["a", "1", "b", "2"])], [*_key_positions("XREAD", ["streams", "a", "b", "0", "0"])]
+    ([0, 2], [1, 2])
     """
+    positions = range(len(arguments))
     if command in _KEY_POSITIONS:
-        return arguments[_KEY_POSITIONS[command]]
+        return positions[_KEY_POSITIONS[command]]
     if command in _COUNT_POSITIONS:
-        count, *others = arguments[_COUNT_POSITIONS[command] :] or [""]
-        destination = arguments[:1] if command.endswith("STORE") else []
-        return destination + others[: int(count)] if count.isdecimal() else []
-    options = arguments[_FIRST_OPTIONS[command] :]
-    keys_and_ids = options[[str(word).upper() for word in (*options, "STREAMS")].index("STREAMS") + 1 :]
+        count, *_ = arguments[_COUNT_POSITIONS[command] :] or [""]
+        destination = [0] if command.endswith("STORE") else []
+        return [*destination, *positions[_COUNT_POSITIONS[command] + 1 :][: int(count)]] if count.isdecimal() else []
+    options = [word.upper() for word in (*arguments[_FIRST_OPTIONS[command] :], "STREAMS")]
+    keys_and_ids = positions[_FIRST_OPTIONS[command] + options.index("STREAMS") + 1 :]
     return keys_and_ids[: len(keys_and_ids) // 2]
