@@ -215,3 +215,10 @@ def test_sampling_ends_at_the_first_run_of_the_log_of_a_cache(tmp_path, monkeypa
     monkeypatch.setattr(SampleDesign, "hashes", lambda self, keys: hashed_rows.append(len(keys)) or hashes(self, keys))
     assert read_lru_curve(tmp_path, rate=RATE).method == "exact"
     assert sum(hashed_rows) == 2_000
+
+
+def test_one_file_with_only_the_commands_of_a_cache_does_not_end_the_sampling(tmp_path):
+    first, second = split(REQUESTS, "by key", 2)
+    first = first.assign(op=np.resize(["get", "delete"], len(first)))
+    write_parts(tmp_path, [first, second.assign(op=np.resize(["get", "update"], len(second)))], "parquet")
+    assert read_lru_curve(tmp_path, rate=0.5).method == "shards"

@@ -26,9 +26,9 @@ from ..workload.counted import Counted
 from ..workload.file_order import ORDERS
 from ..workload.file_runs import FileReader, RunSamples, SortedRun, TraceFile
 from ..workload.file_set import FileSet, hashes_of
-from ..workload.fills import EXAMINED_REQUESTS, has_cache_commands, has_fills, is_cache_log
+from ..workload.fills import EXAMINED_REQUESTS, has_cache_commands, has_fills
 from ..workload.merged_files import MergedFiles
-from ..workload.operations import COUNTS, FOREIGN, GET, STORES
+from ..workload.operations import COUNTS, FOREIGN, GET, SET, STORES
 from ..workload.origin import Origin
 from ..workload.responses import HAS_STATUS, KIND_COUNT, Uncacheable, count_kinds, is_http_log
 from ..workload.streaming import until_settled
@@ -57,7 +57,7 @@ class SampleDesign(NamedTuple):
     needs_sizes : bool
         Whether a file without sizes is refused, before all of it is read.
     stops_at_cache_log : bool
-        Whether the first run that shows the log of a cache raises `CacheLog`, which spares the rest of the files.
+        Whether a ``set`` beside reads raises `CacheLog`. Unlike other signs of a cache, it decides for all files.
     """
 
     sampling: Sampling
@@ -113,11 +113,6 @@ class TraceTotals:
     def reads(self) -> int:
         """The number of operations that count in a cache's log."""
         return int(self.operation_counts[self.operations[self.operations & COUNTS > 0]].sum())
-
-    @property
-    def has_reads_and_other_effects(self) -> bool:
-        """Whether it matters that only reads count."""
-        return bool(self.reads) and not (self.operations % FOREIGN | STORES == GET).all()
 
 
 @dataclass
@@ -232,7 +227,8 @@ class SampledFiles:
 
     def counts_reads(self) -> bool:
         """Return whether it is a cache's log with both reads and other effects, as `Trace._reads` asks."""
-        return self._is_cache_log and self.totals.has_reads_and_other_effects
+        has_only_reads = (self.totals.operations % FOREIGN | STORES == GET).all()
+        return self._is_cache_log and bool(self.totals.reads) and not has_only_reads
 
     def note(self) -> str:
         """Return what an answer says about the files, once they have been merged."""
@@ -320,13 +316,9 @@ def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
     requests = Columns(**run.columns)
     if design.needs_sizes and requests.sizes is None:
         raise InputError(NO_SIZES)
-    sample.totals.count(requests)
-    if (
-        design.stops_at_cache_log
-        and sample.totals.has_reads_and_other_effects
-        and not is_http_log(sample.totals.kind_counts)
-        and is_cache_log(requests.keys.view(np.int64), requests.operations)
-    ):
+    totals = sample.totals
+    totals.count(requests)
+    if design.stops_at_cache_log and SET in totals.operations and totals.reads and not is_http_log(totals.kind_counts):
         raise CacheLog
     if requests.operations is not None and (sample.opening is None or run.start < sample.opening.start):
         opening = run.take(np.arange(min(run.requests, EXAMINED_REQUESTS)))
