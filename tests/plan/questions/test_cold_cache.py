@@ -115,14 +115,23 @@ def test_the_stated_loss_is_the_largest_whole_percentage_without_overload(rate, 
     assert plan.cold_cache(lost=(percent + 1) / 100).overloaded_seconds > 0
 
 
-def test_misses_saturate_the_cpu_if_they_spare_the_busier_disk():
-    plan = Plan.of(
+def database(**cluster):
+    return Plan.of(
         system="postgresql",
         workload={"rate": 40_000, "read_fraction": 0.8, "objects": "50M", "object_bytes": "1 kB", "alpha": 0.9},
-        cluster={"nodes": 3, "zones": 3, "machine": "r6i.2xlarge", "iops": 12_000, "cpu": CPU_TIMES},
+        cluster={"nodes": 3, "zones": 3, "machine": "r6i.2xlarge"} | cluster,
         cache={"objects": "5M"},
     )
-    answer = plan.cold_cache()
+
+
+def test_misses_saturate_the_cpu_if_they_spare_the_busier_disk():
+    answer = database(iops=12_000, cpu=CPU_TIMES).cold_cache()
     assert answer.busiest_utilisation == pytest.approx(answer.busiest_utilisation_without_cache)
     # 8,000 writes/s take 1.6 of the 8 vCPUs, and the rest serves reads of 50 µs
     assert answer.worst.capacity == pytest.approx((8 - 1.6) / 50e-6)
+
+
+@pytest.mark.parametrize("micros", [199, 201, 250])
+def test_a_busy_disk_that_misses_spare_takes_nothing_from_an_overloaded_cpu(micros):
+    answer = database(iops=7000, cpu=CPU_TIMES | {"read": f"{micros} us"}).cold_cache()
+    assert answer.worst.capacity == pytest.approx((8 - 1.6) / (micros * 1e-6))

@@ -65,9 +65,8 @@ def fetch_time(warm: State) -> float:
 
 def _miss_capacity(warm: State, cold: State) -> float:
     """Return the misses per second that saturate the nodes of one region; ``inf`` if misses add no load."""
-    utilisations = [(warm.utilisation.median, cold.utilisation.median)]
-    if cold.utilisation.median <= 1:  # with still more misses, another resource can be the first to saturate
-        utilisations += [(warm.resources.get(name, 0.0), cold.resources[name]) for name in cold._loads.by_resource]
+    warm_use, cold_use = ({**state.resources, state.bottleneck: state.utilisation.median} for state in (warm, cold))
+    utilisations = [(warm_use.get(name, 0.0), cold_use[name]) for name in cold._loads.by_resource]
     # The share of the cache's hits that each spare capacity could serve.
     shares = [(1 - before) / (after - before) for before, after in utilisations if after - before > ROUNDING_ERROR]
     absorbable_share = 0.0 if warm.utilisation.median >= 1 else min(shares, default=math.inf)
