@@ -315,6 +315,13 @@ def test_cache_control_is_read_as_by_a_shared_cache(tmp_path, header, hits):
     assert system_hits(system_with(path, {"objects": 2})) == pytest.approx(sum(hits) / 5)
 
 
+@pytest.mark.parametrize("name", ["ttl", "ttl_ms", "TTL (minutes)"])
+@pytest.mark.parametrize("policy", ["lru", "fifo"])
+def test_a_response_is_not_reused_at_the_time_zero(name, policy):
+    log = pd.DataFrame({"time": 0, "op": "GET", "key": ["/a", "/b"] * 2, name: ["no-store", "max-age=1"] * 2})
+    assert simulate(log, policy, 2).hit.tolist() == [0, 0, 0, 1]
+
+
 def test_dates_are_enough_for_a_response_that_is_never_reused():
     log = pd.DataFrame({"date": "2026-03-01", "op": "GET", "key": ["/a", "/b"] * 2})
     assert simulate(log.assign(ttl=["no-store", "max-age=86400"] * 2), "lru", 2).hit.tolist() == [0, 0, 0, 1]
