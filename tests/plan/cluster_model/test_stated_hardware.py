@@ -41,3 +41,11 @@ def test_stating_the_memory_of_the_machine_keeps_the_advice():
     assert database().evaluate().recommended.change == {"cluster.machine": "r6i.4xlarge"}
     assert keys_text(change) == 'cluster.machine = "r6i.4xlarge", cluster.memory = "131.072 GB"'
     assert plan.replace(**change).evaluate().holds
+
+
+@pytest.mark.parametrize("share", [1.0, 0.9])
+def test_the_network_follows_the_machine_unless_it_is_a_cap(share):
+    design = database().design
+    stated = share * design.node.network_limit
+    moved = design.on_machine("r6i.4xlarge").node.network_limit if share == 1 else stated
+    assert database(network=stated).design.on_machine("r6i.4xlarge").node.network == moved
