@@ -419,3 +419,13 @@ def test_take_renumbers_the_objects():
             trace.take(wrong)
     assert trace.to_frame()["key"].tolist() == [4, 5, 6, 5, 4]
     assert trace.title == "Trace: 5 requests for 3 objects, 6 B"
+
+
+@pytest.mark.parametrize("value", [-1, 1.5, "(nil)", None])
+def test_a_frame_is_read_without_a_doubtful_column_that_has_no_sizes(value):
+    log = pd.DataFrame({"key": ["a", "a"], "value_len": [value, value]})
+    with pytest.warns(UserWarning, match="'value_len' is not read as the sizes"):
+        assert Trace(log).sizes is None
+    with pytest.raises((ValueError, TypeError), match="size"):
+        Trace(log.rename(columns={"value_len": "size"}))
+    assert Trace(log.assign(value_len=7)).sizes.tolist() == [7, 7]
