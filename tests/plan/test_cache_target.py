@@ -45,3 +45,9 @@ def test_a_missing_key_column_gets_the_remedy_of_its_caller(tmp_path, text, fiel
     with pytest.raises(InputError, match=rf"{fields}.*trace = \{{ file") as of_plan:
         Plan.of(workload={"rate": 1, "trace": str(path)}, cluster={"nodes": 3, "capacity": 10})
     assert "--key" not in f"{of_log.value} {of_plan.value}"
+
+
+def test_a_plan_that_reads_fields_without_a_key_gets_its_own_remedy(tmp_path):
+    trace = {"file": str(log(tmp_path, "a b", "1 2")), "format": "fields"}
+    with pytest.raises(InputError, match=r"no key field.*trace = \{ file"):
+        Plan.of(workload={"rate": 1, "trace": trace}, cluster={"nodes": 3, "capacity": 10})

@@ -87,7 +87,7 @@ class CacheTarget:
             raise InputError(f"the log cannot be read ({reason_of(error)}): enter the path of a file") from None
         except _check.NoKeyField as error:
             raise InputError(
-                f"{error.fault}; name the column of the keys 'key' in a header line, or "
+                f"{error.args[0]}; name the column of the keys 'key' in a header line, or "
                 "pass scalemodel.cache.Trace.read(FILE, key=FIELD) as the log"
             ) from None
         curve = miss_ratio_curve(trace)

@@ -10,7 +10,7 @@ import numpy as np
 lazy import pyarrow as pa
 lazy import pyarrow.compute as pc
 
-from .._base.check import quoted, warn
+from .._base.check import NoKeyField, quoted, warn
 from .._tables.rows import W3C_DIRECTIVE
 from ..errors import InputError
 from .columns import Columns
@@ -44,7 +44,7 @@ def read_fields(source: Source, requested: RequestedFields, dates: str | None = 
     needs_requests = depends_on_request(first_lines, requested)
     table = FieldTable(usable(first_lines), requested, read_lines, dates)
     if not requested["key"]:
-        raise InputError(f"it has no key field ({table.records.listing()}); select one with --key or key=")
+        raise NoKeyField(f"it has no key field ({table.records.listing()})", "select one with --key or key=")
     malformed_count = 0
     for records in chain([first_lines], blocks):
         lines = usable(records)

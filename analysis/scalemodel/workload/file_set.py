@@ -123,13 +123,9 @@ def naming(path: Path) -> Iterator[None]:
     except BAD_INPUT as error:
         if str(path) in str(error):
             raise
-        if isinstance(error, NoKeyField):
-            raise NoKeyField(_about(path, error.fault), error.remedy) from None
-        raise InputError(_about(path, str(error))) from None
-
-
-def _about(path: Path, fault: str) -> str:
-    return f"{path} {fault[3:]}" if fault.startswith("it ") else f"{path}: {fault}"
+        fault, *remedy = error.args if isinstance(error, NoKeyField) else [str(error)]
+        fault = f"{path} {fault[3:]}" if fault.startswith("it ") else f"{path}: {fault}"
+        raise (NoKeyField(fault, *remedy) if remedy else InputError(fault)) from None
 
 
 def blocks_of_part(path: Path, format: str, options: dict[str, Any]) -> Iterator[Columns]:
