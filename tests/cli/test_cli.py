@@ -122,6 +122,13 @@ def test_evaluate_imports_nothing_heavy():
     assert not {b"pandas", b"pyarrow", b"numba", b"matplotlib"}.intersection(output.split())
 
 
+@pytest.mark.slow
+def test_a_verdict_on_a_plan_without_a_peak_imports_no_placement_scheme():
+    plan = "Plan.of(workload={'rate': 100}, cluster={'nodes': 3, 'capacity': 1000}, targets={'utilisation': 0.5})"
+    code = f"import sys; from scalemodel import Plan; str({plan}.evaluate()); print(*sys.modules)"
+    assert b"scalemodel.placement.schemes" not in subprocess.check_output([sys.executable, "-c", code]).split()
+
+
 def test_help_imports_nothing_heavy():
     code = (
         "import sys, scalemodel.cli; print([m for m in ('numba', 'pandas', 'scipy', 'matplotlib') if m in sys.modules])"
