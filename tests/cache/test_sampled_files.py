@@ -222,3 +222,8 @@ def test_one_file_with_only_the_commands_of_a_cache_does_not_end_the_sampling(tm
     first = first.assign(op=np.resize(["get", "delete"], len(first)))
     write_parts(tmp_path, [first, second.assign(op=np.resize(["get", "update"], len(second)))], "parquet")
     assert read_lru_curve(tmp_path, rate=0.5).method == "shards"
+
+
+def test_sets_without_reads_are_sampled(tmp_path):
+    write_parts(tmp_path, [REQUESTS.assign(op="set")], "parquet")
+    assert read_lru_curve(tmp_path, rate=0.5).method == "shards"
