@@ -43,7 +43,7 @@ DEFAULTS_AND_RANGES = {
     ),
     "volume": (
         "what a volume includes without surcharge",
-        "up to the most that the machine allows; down to the reading, if that exceeds the default",
+        "up to the most that the machine allows; down to the observation, if that exceeds the default",
     ),
     "page_cache": (
         f"the misses of a page cache with {PAGE_CACHE_SHARE:.0%} of the memory, capped by an observation",
@@ -84,7 +84,7 @@ DEFAULTS_AND_RANGES = {
         f"up to the worst of {PLACEMENT_CONFIDENCE:.0%} of the placements",
     ),
     "samples": (
-        "the reading at the highest rates, although other samples under load are higher",
+        "the observation at the highest rates, although other samples under load are higher",
         "up to what those samples reached on two days, or throughout the last day",
     ),
     "round_trips": (
