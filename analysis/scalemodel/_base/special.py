@@ -16,6 +16,9 @@ from .arrays import Floats
 MIN_VALUES_FOR_SCIPY = 20_000
 """Number of values from which scipy's speed outweighs its import time."""
 
+MAX_HALVINGS = 2100
+"""Enough to narrow any interval of floats to two neighbours."""
+
 MAX_STEPS_TO_HALVE = 4
 """Interpolation often nears a root from one side, so that the interval shrinks only in the last of several steps."""
 
@@ -122,6 +125,31 @@ def _interpolated_zero(samples: list[_Sample]) -> float:
         return math.nan
     later = _interpolated_zero(samples[1:])
     return later + (_interpolated_zero(samples[:-1]) - later) * (samples[-1].y / rise)
+
+
+def bisected(
+    passes: Callable[[float], object],
+    low: float,
+    high: float,
+    steps: int = MAX_HALVINGS,
+    xtol: float = 0,
+    rtol: float = 0,
+) -> tuple[float, float]:
+    """Return the ends of an interval after halving it `steps` times, or until it is within ``xtol + rtol * high``.
+
+    Values pass below some point of the interval, and fail above it. The ends are not tried.
+
+    Examples
+    --------
+    >>> bisected(lambda load: load <= 3, 0, 10, steps=3), bisected(lambda load: load <= 3, 0, 10, xtol=3)
+    ((2.5, 3.75), (2.5, 5.0))
+    """
+    for _ in range(steps):
+        if high - low <= xtol + rtol * high:
+            break
+        middle = (low + high) / 2
+        low, high = (middle, high) if passes(middle) else (low, middle)
+    return low, high
 
 
 def highest_passing(excess: Callable[[float], float], low: float, high: float, rtol: float) -> float:

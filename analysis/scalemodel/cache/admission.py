@@ -14,6 +14,7 @@ from numpy.typing import NDArray
 from .. import streams
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
+from .._base.special import bisected
 from ..errors import InputError
 from ..workload import Trace
 
@@ -360,10 +361,7 @@ def _modelled_hit_ratio(c: float, counts: NDArray, rates: NDArray, sizes: NDArra
         return a / (1 + a)
 
     # T is in intervals. It is capped at 2, because request rates change before slower objects are admitted.
-    low, high = 0.0, 2.0
-    for _ in range(40):
-        middle = (low + high) / 2
-        low, high = (middle, high) if counts @ (cached(middle) * sizes) < size else (low, middle)
+    low, _ = bisected(lambda t: counts @ (cached(t) * sizes) < size, 0.0, 2.0, steps=40)
     return float(counts @ (rates * cached(low)) / (counts @ rates))
 
 

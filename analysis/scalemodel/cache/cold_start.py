@@ -12,6 +12,7 @@ lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.special import bisected
 from ..display import PALETTE, Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..workload.popularity import PopularityLike, as_popularity
@@ -138,12 +139,10 @@ class WarmUp(Shown):
 
     def _time_to_hit_ratio(self, hit_ratio: float) -> float:
         """Return the seconds until the hit ratio reaches a value."""
-        low, high = 0.0, 1.0
+        high = 1.0
         while self.hit_ratio(high) < hit_ratio and high < MAX_SECONDS:
             high *= 2
-        for _ in range(100):
-            middle = (low + high) / 2
-            low, high = (middle, high) if self.hit_ratio(middle) < hit_ratio else (low, middle)
+        _, high = bisected(lambda seconds: self.hit_ratio(seconds) < hit_ratio, 0.0, high, steps=100)
         return 0.0 if self.hit_ratio(0.0) >= hit_ratio else high
 
     @property

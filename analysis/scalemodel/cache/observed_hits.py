@@ -8,6 +8,7 @@ from typing import Literal, NamedTuple
 import numpy as np
 
 from .._base import check as _check
+from .._base.special import bisected
 from ..display import format_share
 from ..errors import InputError
 lazy from .curve import MissRatioCurve
@@ -109,14 +110,8 @@ class ObservedHits:
             power = tested_factor**exponent * min(factor / tested_factor, 1.0) ** STEEPEST_EXPONENT
             return -kept_share * math.expm1(power * math.log1p(-self.hit_ratio))
 
-        low = 0.0
-        high = use.filled(1.0)
-        for _ in range(BISECTION_STEPS if math.isfinite(use.reads_per_ttl) else 0):
-            middle = (low + high) / 2
-            if use.filled(1 - hit_ratio_with(middle)) > middle:
-                low = middle
-            else:
-                high = middle
+        steps = BISECTION_STEPS if math.isfinite(use.reads_per_ttl) else 0
+        _, high = bisected(lambda memory: use.filled(1 - hit_ratio_with(memory)) > memory, 0.0, use.filled(1.0), steps)
         return hit_ratio_with(high)
 
 

@@ -32,6 +32,7 @@ lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.special import bisected
 from ..display import Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency import Constant, Exponential, Latency, Mixture
@@ -281,11 +282,9 @@ def best_linger(batching: Batching, promise: float, p: float = 0.99) -> LingerCh
     chosen_linger = feasible_lingers[-1] if feasible_lingers else _fastest_linger(latency_at, target)
     if chosen_linger < target and latency_at(chosen_linger) <= target:
         too_long_linger = lingers[lingers > chosen_linger].min()
-        while too_long_linger - chosen_linger > 1e-3 * too_long_linger:
-            middle = (chosen_linger + too_long_linger) / 2
-            chosen_linger, too_long_linger = (
-                (middle, too_long_linger) if latency_at(middle) <= target else (chosen_linger, middle)
-            )
+        chosen_linger, _ = bisected(
+            lambda linger: latency_at(linger) <= target, chosen_linger, too_long_linger, rtol=1e-3
+        )
     candidates = tuple(replace(batching, linger=float(linger)) for linger in np.union1d(lingers, chosen_linger))
     return LingerChoice(best=replace(batching, linger=float(chosen_linger)), promise=target, p=p, tried=candidates)
 

@@ -8,6 +8,7 @@ lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
+from .._base.special import bisected
 from ..display import Shown, axes, format_share
 from ..errors import InputError
 from ..latency.base import Latency
@@ -234,8 +235,5 @@ def break_even_utilisation(
         hedge = _equilibrium_hedge(response, utilisation, after, cancel)
         return hedge is not None and hedge.law.quantile(p) < hedge.plain.quantile(p)
 
-    low, high = 0.0, 1.0
-    while high - low > 1e-9:
-        middle = 0.5 * (low + high)
-        low, high = (middle, high) if helps(middle) else (low, middle)
+    low, high = bisected(helps, 0.0, 1.0, xtol=1e-9)
     return 0.5 * (low + high)

@@ -12,6 +12,7 @@ lazy from matplotlib.colors import LogNorm
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.progress import steps
+from .._base.special import bisected
 from ..display import PALETTE, Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike
@@ -204,11 +205,9 @@ def critical_load(policy: Policy, capacity: float = 10_000.0, clients: int | Non
     capacity = _check.positive(capacity, "capacity", " of requests per second")
     clients = None if clients is None else _check.whole(clients, "clients", 0)
     processes = clients or max(1, round(capacity / CAPACITY_PER_CLIENT))
-    low, high = 0.0, 1.0
-    while high - low > 1e-12:
-        middle = 0.5 * (low + high)
-        is_within_capacity = policy.calls_when_down(middle * capacity, processes) <= capacity
-        low, high = (middle, high) if is_within_capacity else (low, middle)
+    _, high = bisected(
+        lambda load: policy.calls_when_down(load * capacity, processes) <= capacity, 0.0, 1.0, xtol=1e-12
+    )
     return round(high, 10)
 
 

@@ -1,10 +1,11 @@
 """The simulation that confirms a system's pass and its headroom. What it refutes becomes a correction of the model."""
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from ..._base.special import bisected
 from ..._planner.checks import Check, Target, holds, without_cost
 from ..._planner.headroom import MAX_FACTOR, headroom
 from ..._planner.situations import LEVELS, Situation
@@ -220,13 +221,6 @@ def _simulated(state: SystemState, targets: Sequence[Target], compared_with: Sys
     return _Finding(ratios, "", unconfirmed)
 
 
-def _bisected(passes: Callable[[float], bool], low: float, high: float) -> tuple[float, float]:
-    for _ in range(SURVIVAL_TRIALS):
-        middle = (low + high) / 2
-        low, high = (middle, high) if passes(middle) else (low, middle)
-    return low, high
-
-
 def _hardest_passing(model: MeasuredSystem, today: Situation, max_load: float, targets: Sequence[Target]) -> Situation:
     """Find the highest load that passes. A ratio alone would give far less, because it grows with the load."""
 
@@ -234,7 +228,7 @@ def _hardest_passing(model: MeasuredSystem, today: Situation, max_load: float, t
         finding = _simulated(model.state(replace(today, load=load)), targets)
         return not (finding.ratios or finding.collapsed)
 
-    return replace(today, load=_bisected(passes, today.load, max_load)[0])
+    return replace(today, load=bisected(passes, today.load, max_load, SURVIVAL_TRIALS)[0])
 
 
 def _collapse(
@@ -247,7 +241,7 @@ def _collapse(
     def survives(load: float) -> bool:
         return load <= passed_load or not _simulated(state_in(system, replace(situation, load=load)), targets).collapsed
 
-    low, high = _bisected(survives, 0.0, situation.load)
+    low, high = bisected(survives, 0.0, situation.load, SURVIVAL_TRIALS)
     utilisation = state_in(system, replace(situation, load=low or high / 2)).use(component)
     attempts = tuple((name, part.attempts) for name, part in system.parts.items() if part.attempts > 1)
     return Collapse(component, min(utilisation, math.nextafter(model.utilisation(component, situation), 0.0)), attempts)

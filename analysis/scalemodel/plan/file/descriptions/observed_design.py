@@ -17,7 +17,7 @@ from ....stores.systems import listed_rules, store_of
 from ....units import GB
 from ...wording.text import listed
 from ..inputs.differences import flattened
-from ..inputs.editing import AmbiguousKey, edited, path_of
+from ..inputs.editing import AmbiguousKey, edited, path_of, value_in
 from ..inputs.normalise import named, number_at, with_base_units, with_numbers
 from ..tables.cluster_tables import PlanTables
 from ..tables.errors import validate
@@ -238,7 +238,4 @@ def with_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> dict[
 
 def value_of(tables: Mapping[str, Any], key: str) -> Any:
     """Return the value of a key in some tables, or None if they do not set it."""
-    value: Any = tables
-    for name in path_of(tables, canonical_key(key)):
-        value = value.get(name) if isinstance(value, Mapping) else None
-    return value
+    return value_in(tables, canonical_key(key))

@@ -6,13 +6,13 @@ from typing import Any
 
 from ...._base.mapping import without_none
 from ...._base.terminal import wrap
-from ...._io.toml import context_lines, printable, toml
+from ...._io.toml import context_lines
 from ....display import format_bytes, format_time
 from ...infrastructure.settings import Setting
 from ...quantity import quantity
 from ...wording.text import listed
 from .code_links import QUANTITY_KINDS, CodeLink, LinkedKey
-from .differences import flattened
+from .differences import flattened, plain_text
 from .editing import edited
 
 MIN_MSK_ZONES = 2
@@ -20,19 +20,13 @@ MIN_MSK_ZONES = 2
 
 def setting_text(setting: Setting) -> str:
     """Write the value that the code has."""
-    return setting.text or _plain_text(setting.value)
-
-
-def _plain_text(value: Any) -> str:
-    if isinstance(value, int | float) and not isinstance(value, bool):
-        return f"{value:,.12g}"
-    return printable(value if isinstance(value, str) else toml(value))
+    return setting.text or plain_text(setting.value)
 
 
 def _plan_value_text(key: LinkedKey) -> str:
     kind = QUANTITY_KINDS.get(key.path[-1])
     if kind is None or not isinstance(key.plan_value, int | float):
-        return _plain_text(key.plan_value)
+        return plain_text(key.plan_value)
     if kind == "seconds":
         return format_time(key.plan_value)
     return format_bytes(key.plan_value) + ("/s" if key.path[-1] == "disk_bandwidth" else "")
@@ -143,7 +137,7 @@ def _edits(link: CodeLink, values: Mapping[str, Any]) -> Iterator[str]:
         if value is None:
             yield "" if setting.value is None else f"`{setting.attribute} = null`"
         elif isinstance(value, str | Mapping | list) and key.path[-1] not in QUANTITY_KINDS:
-            yield "" if value == setting.value else setting.edit.format(_plain_text(value))
+            yield "" if value == setting.value else setting.edit.format(plain_text(value))
         else:
             unit = old_unit = setting.unit
             if setting.per_shard and (replicas := link.resource.settings["placement.replicas"].value):

@@ -127,6 +127,11 @@ def value_text(value: Any) -> str:
         return "not set"
     if isinstance(value, list | tuple) and value and all(isinstance(item, str) for item in value):
         return printable(", ".join(value))
+    return plain_text(value)
+
+
+def plain_text(value: Any) -> str:
+    """Format a number with separators, a text without quotes, and any other value as TOML."""
     if isinstance(value, int | float) and not isinstance(value, bool):
         return f"{value:,.12g}"
     return printable(value if isinstance(value, str) else toml(value))
