@@ -1,6 +1,7 @@
 """A question agrees with the verdict and with itself, and is no surer than its calculation."""
 
 import warnings
+from dataclasses import replace
 
 import pytest
 from inline_snapshot import snapshot
@@ -65,7 +66,7 @@ def test_false_failovers_decide_the_election_timeout():
     question = plan.failover()
     assert question._numbers["best_timeout"] == pytest.approx(1.0)
     assert not question.change
-    assert question._analysis.fastest_election.low[0] < 1  # without the disruption of false failovers
+    assert replace(question._analysis, disruption=0.0).advised_election.low[0] < 1
 
 
 @pytest.mark.parametrize(("outage", "seconds"), [(600, 11_400), (900, 17_100), (86_400, 1_641_600)])

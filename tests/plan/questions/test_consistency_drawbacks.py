@@ -4,6 +4,7 @@ from inline_snapshot import snapshot
 from wording import says
 
 from scalemodel.plan import Plan
+from scalemodel.plan.questions.consistency.wording import other_level_text
 
 
 def pair(writes):
@@ -23,7 +24,7 @@ def drawbacks(answer):
 def test_a_synchronous_pair_stops_wherever_it_reads():
     answer = pair("sync")
     assert "lose their quorum" in drawbacks(answer)["reads from any replica, 1 synchronous standby"]
-    assert says(answer._other, snapshot("reads from the primary, asynchronous replication"))
+    assert says(other_level_text(answer._analysis), snapshot("reads from the primary, asynchronous replication"))
 
 
 def test_an_asynchronous_pair_can_lose_writes_wherever_it_reads():

@@ -63,7 +63,7 @@ def test_a_missed_target_is_fixed_first():
     """With two of four copies in a zone, neither 2 nor 3 of them are sure to be left."""
     cluster = {"nodes": 60, "zones": 2, "capacity": 10_000}
     answer = plan(4, cluster=cluster, targets={"tolerate": "zone"}).quorum_systems()
-    assert answer._analysis.missed
+    assert answer._analysis.decision.missed
     assert answer.change == advised_change(answer._analysis.evaluation)
 
 

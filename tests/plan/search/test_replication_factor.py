@@ -16,6 +16,7 @@ from wording import says
 from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan, read_plan
+from scalemodel.plan.questions.consistency.wording import other_level_text
 from scalemodel.stores import STORES
 
 YEAR = 365.25 * 86_400
@@ -211,7 +212,7 @@ def test_a_review_names_a_lost_guarantee(tmp_path, text, change, loss):
 def test_asynchronous_replication_has_its_drawback_and_the_level_without_it():
     answer = plan_of("postgresql").consistency()
     assert says(answer.to_frame()["drawback"][0], snapshot("can lose acknowledged writes"))
-    assert says(answer._other, snapshot("the primary, {} synchronous standby"), 1)
+    assert says(other_level_text(answer._analysis), snapshot("the primary, {} synchronous standby"), 1)
 
 
 def test_a_synchronous_standby_is_not_given_up_for_latency():

@@ -201,17 +201,17 @@ def system_setting(system: str) -> Callable[[Attributes], Setting]:
     return lambda _: Setting(system, "the type of the resource")
 
 
-def common_setting(settings: Mapping[str, Setting | None], noun: str, member: str) -> Setting | None:
+def common_setting(settings: Mapping[str, Setting | None], noun: str) -> Setting | None:
     """Return the setting that all pools of a cluster share, given the setting of each by the pool's name.
 
-    `noun` names the setting in a message, and `member` names a pool.
+    `noun` names the setting in a message.
     """
     first, *others = settings.values()
     if any((other and other.value) != (first and first.value) for other in others):
         values = [f"{name} ({_shown(setting)})" for name, setting in settings.items()]
         raise UnreadableAttributeError(f"the {noun} differs between {names_text(values)}")
     if first is not None and first.edit and others:
-        return replace(first, edit=f"{first.edit} for each {member}")
+        return replace(first, edit=f"{first.edit} for each group of nodes")
     return first
 
 

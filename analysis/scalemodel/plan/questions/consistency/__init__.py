@@ -20,7 +20,7 @@ from ..answer.tables import TitledTable
 from .analysis import LevelAnalysis
 from .chart import draw_levels
 from .levels import ConsistencyOption
-from .wording import WORDING, drawbacks_text, given_up_text, other_level_text, stale_reads_clause
+from .wording import WORDING, drawbacks_text
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -50,19 +50,6 @@ class ConsistencyChoice(Result):
     @cached_property
     def _analysis(self) -> LevelAnalysis:
         return LevelAnalysis(self.plan, self._question, self.choices)
-
-    def _given_up(self, choice: ConsistencyOption) -> str:
-        """Describe the guarantee that a choice gives up. The text is empty if it keeps all guarantees."""
-        return given_up_text(self._analysis, choice)
-
-    def _misses(self, choice: ConsistencyOption) -> str:
-        """Describe the share of stale reads."""
-        return stale_reads_clause(choice)
-
-    @property
-    def _other(self) -> str:
-        """Describe an alternative: one that meets all targets, or else a safer one, or else the fastest."""
-        return other_level_text(self._analysis)
 
     @property
     def _numbers(self) -> Mapping[str, Any]:

@@ -240,14 +240,6 @@ class FailoverAnalysis(SubjectAnalysis):
         return best if is_better else None
 
     @cached_property
-    def fastest_election(self) -> RaftElection | None:
-        """The election with timers that leave clearly less time without a leader.
-
-        It ignores `disruption`, so it need not be recommended. The recommended timers are in `change`.
-        """
-        return replace(self, disruption=0.0).advised_election
-
-    @cached_property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change to the advised timers."""
         current = self.election

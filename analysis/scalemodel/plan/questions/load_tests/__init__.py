@@ -12,7 +12,6 @@ lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
 from ...._planner.fix import Fix
-from ...._planner.moves import NODES
 from ....display import Shown, format_count, format_time
 from ....errors import InputError
 from ....measured import read
@@ -86,11 +85,6 @@ class LoadTestAnalysis(Analysis):
         if fix is None or not holds_with(self.measured_plan, fix.change):
             return None
         return replace(fix, change={**self.measured_settings, **fix.change})
-
-    @property
-    def _moves(self) -> list[str]:
-        """The kinds of change that the question tries. Without measurements, only the node count changes."""
-        return [NODES.name] if self.measured_node is None else self.measured_decision.moves
 
     @cached_property
     def options(self) -> Options:

@@ -23,7 +23,7 @@ from ...cluster_model.state.state import Model
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...wording.text import counted
 from ..answer.advice import AnswerWording, change_gist, resize_clause, verdict_gist
-from ..answer.analysis import SubjectAnalysis, first_missed_target
+from ..answer.analysis import SubjectAnalysis
 from ..answer.answer_estimates import Gist
 from ..answer.base_result import Result
 from ..answer.figure import Figure
@@ -154,11 +154,6 @@ class QuorumAnalysis(SubjectAnalysis):
     def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change to the recommended quorums. Whether to pay for overlapping quorums is another question."""
         return self._choice_and_fix[1] if self.overlaps_today else None
-
-    @cached_property
-    def missed(self) -> str:
-        """The first target that the plan misses, or an empty text."""
-        return first_missed_target(self.plan, self.plan.design)
 
 
 def _name_of_best(quorums: QuorumAnalysis) -> str:

@@ -48,11 +48,6 @@ class Change(NamedTuple):
     value: int | str
     drawback: str = ""
 
-    @property
-    def typed(self) -> str:
-        """The setting in TOML syntax."""
-        return f'{self.key} = "{self.value}"' if isinstance(self.value, str) else f"{self.key} = {self.value}"
-
 
 @dataclass(frozen=True, eq=False, repr=False)
 class RecoveryAnalysis(SubjectAnalysis):
