@@ -26,6 +26,7 @@ from numpy.typing import NDArray
 lazy import pandas as pd
 
 from ._base import check as _check
+from ._base.arrays import places_in_groups
 from ._base.progress import Stage, watched
 from ._io.files import replacing, shipped
 from .errors import InputError
@@ -294,7 +295,7 @@ def _convert_arc(original: Path, target: Path) -> None:
     lines = pd.read_csv(original, sep=" ", header=None, usecols=[0, 1], compression="gzip", dtype=np.int64)
     first_blocks = lines[0].to_numpy()
     block_counts = lines[1].to_numpy()
-    block_offsets = np.arange(block_counts.sum()) - np.repeat(np.cumsum(block_counts) - block_counts, block_counts)
+    block_offsets = places_in_groups(block_counts)
     np.savez_compressed(target, id=_dense_ids(np.repeat(first_blocks, block_counts) + block_offsets))
 
 

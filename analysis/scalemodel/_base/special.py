@@ -127,6 +127,19 @@ def _interpolated_zero(samples: list[_Sample]) -> float:
     return later + (_interpolated_zero(samples[:-1]) - later) * (samples[-1].y / rise)
 
 
+def gauss_points(edges: Floats, unit_points: Floats, unit_weights: Floats) -> tuple[Floats, Floats]:
+    """Return the points and weights of a quadrature rule for [-1, 1], repeated in each interval between the edges.
+
+    Examples
+    --------
+    >>> points, weights = gauss_points(np.array([0.0, 1.0, 3.0]), *np.polynomial.legendre.leggauss(2))
+    >>> print(f"{weights @ points**2:.6f}")
+    9.000000
+    """
+    half_widths = np.diff(edges)[:, None] / 2
+    return (edges[:-1, None] + half_widths * (1 + unit_points)).ravel(), (half_widths * unit_weights).ravel()
+
+
 def bisected(
     passes: Callable[[float], object],
     low: float,

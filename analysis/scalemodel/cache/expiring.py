@@ -9,6 +9,7 @@ lazy import scipy
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.special import gauss_points
 from ..display import format_count, format_share
 from ..errors import InputError
 from ..workload import ObjectSize
@@ -247,11 +248,8 @@ def _lifetime(read_rates: Floats, eviction_time: float, ttl: float, end_rates: F
         return lifetime_without_ttl
     is_hot = read_rates * eviction_time > 30  # with this many reads, gaps above T are rare and far apart
     if ttl <= _EXACT_PERIODS * eviction_time:
-        gauss_nodes, gauss_weights = np.polynomial.legendre.leggauss(8)
         edges = np.minimum(eviction_time * np.arange(1, math.ceil(ttl / eviction_time) + 1), ttl)
-        half_widths = np.diff(edges)[:, None] / 2
-        points = (edges[:-1, None] + half_widths * (1 + gauss_nodes)).ravel()
-        point_weights = (half_widths * gauss_weights).ravel()
+        points, point_weights = gauss_points(edges, *np.polynomial.legendre.leggauss(8))
         lifetime = (
             _capped_mean(eviction_time, end_rates)
             + (np.exp(-end_rates[:, None] * points) * _survival(read_rates, eviction_time, points)) @ point_weights

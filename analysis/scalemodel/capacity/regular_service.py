@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 
 from .._base.array_cache import ArrayHolder, array_cache
 from .._base.arrays import Floats
+from .._base.special import gauss_points
 from ..latency import Latency
 
 _EULER_ORDER = 12
@@ -50,9 +51,7 @@ class _ResidualTime(ArrayHolder):
         mean = service.mean()
         jumps = service.atoms[0]
         edges = np.union1d(mean * np.append(0.0, np.geomspace(1e-4, 1e4, 60)), jumps[:_MAX_JUMPS])
-        half_widths = np.diff(edges)[:, None] / 2
-        times = (edges[:-1, None] + half_widths * (1 + _GAUSS_NODES)).ravel()
-        weights = (half_widths * _GAUSS_WEIGHTS).ravel()
+        times, weights = gauss_points(edges, _GAUSS_NODES, _GAUSS_WEIGHTS)
         masses = weights * service.sf(times)  # the density of one residual service time
         masses /= masses.sum()
         if c > 1:

@@ -9,6 +9,7 @@ lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
+from .._base.arrays import places_in_groups
 from ..display import Shown, axes, format_share, format_time
 from ..errors import InputError
 from .measurement import DEFAULT_PERCENTILES, Measurement
@@ -109,7 +110,7 @@ def coordinated_omission(measured: Measurement, interval: float | None = None) -
     max_groups = min(max(MAX_ROWS // max(len(slow_rows), 1), 1), MAX_GROUPS)
     group_counts = np.minimum(omitted_counts[slow_rows], max_groups).astype(np.int64)
     row = np.repeat(slow_rows, group_counts)
-    group_index = np.arange(len(row)) - np.repeat(np.cumsum(group_counts) - group_counts, group_counts)
+    group_index = places_in_groups(group_counts)
     group_sizes = np.repeat(omitted_counts[slow_rows] / group_counts, group_counts)  # requests per group
     first_delay = (np.floor(group_index * group_sizes) + 1) * request_interval
     last_delay = np.ceil((group_index + 1) * group_sizes - 1e-9) * request_interval

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._base.arrays import Bools, Floats, Ints
+from .._base.arrays import Bools, Floats, Ints, places_in_groups
 from ..errors import InputError
 from .columns import Columns
 
@@ -164,7 +164,7 @@ def _ranks(groups: Ints) -> Ints:
     """Return how many earlier rows are in the group of each row."""
     counts = np.bincount(groups)
     ranks = np.empty(len(groups), np.int64)
-    ranks[np.argsort(groups, kind="stable")] = np.arange(len(groups)) - np.repeat(np.cumsum(counts) - counts, counts)
+    ranks[np.argsort(groups, kind="stable")] = places_in_groups(counts)
     return ranks
 
 

@@ -25,6 +25,7 @@ from ..cluster_model.state.state import Model, State
 from ..file.descriptions.plan_type import cluster_plan
 from ..plan import Plan
 from ..questions.answer.table_layout import wrap_text
+from ..wording.text import sentence
 from .clusters import refuse_several_clusters
 from .discovery import MIN_WINDOWS, coverage_of, find_nodes, no_exporter_text
 from .metrics import LOAD_TOLERANCE, NATIVE, NO_EXPORTER, Metrics
@@ -98,7 +99,7 @@ class Observed(Shown):
         deviations = [figure.words for figure in self.compared if figure.kept is False]
         findings = deviations or (["all measured values are within the planned limits"] if self.is_compared else [])
         unknown_findings = [f"cannot determine {figure.words}" for figure in self.compared if figure.kept is None]
-        return " ".join(f"{finding[0].upper()}{finding[1:]}." for finding in findings + unknown_findings)
+        return " ".join(map(sentence, findings + unknown_findings))
 
     @property
     def title(self) -> str:
