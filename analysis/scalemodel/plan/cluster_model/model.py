@@ -186,7 +186,7 @@ class ClusterModel(MeasuredCluster):
     @property
     def relayout_is_enough(self) -> bool:
         """Whether the nodes of an imported cluster meet the targets in an even layout."""
-        return any(holds(self.having(edit.apply(self.design)), without_cost(self)) for edit in relayouts(self.design))
+        return any(holds(self._edited(edit), without_cost(self)) for edit in relayouts(self.design))
 
     def nodes_knob(self, allowed: Sequence[int] | None = None) -> Knob[Self]:
         """Return the knob for the number of nodes, which must meet all targets alone."""

@@ -59,7 +59,7 @@ def with_retained_calls(workload: Workload, load: Mapping[str, float]) -> Worklo
     writes = load["rate"] * (1 - load.get("read_fraction", 1.0))
     if workload.retention is None or workload.popularity is None or not writes:
         return workload
-    own_writes = workload.load.mean() * (1 - workload.read_fraction)
+    own_writes = workload.write_rate
     return replace(workload, popularity=workload.popularity.grown(writes / own_writes))
 
 
@@ -76,7 +76,7 @@ def with_busiest_days(system: System, multiple_of: Callable[[float], float], lef
             multiple = multiple_of(workload.retention or 0.0)
             if multiple != 1 and workload._is_size_from_retention and workload.popularity is not None:
                 parts[name] = with_workload(part, popularity=workload.popularity.grown(multiple))
-    return replace(system, parts={**system.parts, **parts}) if parts else system
+    return system.with_parts(parts)
 
 
 def store_data_notes(system: System, stores: Mapping[str, Any]) -> Iterator[Note]:

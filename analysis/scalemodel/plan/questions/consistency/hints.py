@@ -25,7 +25,7 @@ def replay_per_outage(design: Design, workload: Workload, lost: str) -> float | 
     if throttle is None or size is None:
         return None
     tables = design.tables
-    written_bytes = workload.load.mean() * (1 - workload.read_fraction) * (size + HINT_OVERHEAD)
+    written_bytes = workload.write_rate * (size + HINT_OVERHEAD)
 
     def replay(is_down: Bools) -> float:
         has_lost_member = is_down[tables.shards.members].any(axis=1, keepdims=True)
