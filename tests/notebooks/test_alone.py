@@ -1,18 +1,23 @@
 """A notebook that is copied alone uses its packaged example, and nothing else is ever replaced."""
 
+import re
 import shutil
 from pathlib import Path
 
 import nbformat
 import pytest
 from click.testing import CliRunner
+from notebook_rows import reads_a_lesson
 from paths import ROOT
+from stored.releases import unpacked
 
 from scalemodel import file_or_example, read_plan
 from scalemodel.cli import main
 from scalemodel.plan.report.notebooks import originals
 
 NOTEBOOKS = ROOT / "notebooks"
+SAVED = unpacked("ee8985bb") / "notebooks"
+"""Notebooks as users have saved them, which name their example in the first cell."""
 SHOP = "../data/systems/shop.toml"
 
 
@@ -30,6 +35,9 @@ def read_by(path):
     """Run a notebook until it has read its plan, and return that plan."""
     parameters, opening, *_ = code(path)
     names = {}
+    if reads_a_lesson(path):
+        exec(parameters + "\n" + re.match(r"(?s).*?\nlesson = .*?\)\n(?![ )])", opening)[0], names)
+        return names["lesson"].plan
     exec(parameters + "\n" + opening.partition("\nprint(")[0], names)
     (plan,) = (value for value in names.values() if hasattr(value, "summary") and not isinstance(value, type))
     return plan
@@ -41,15 +49,20 @@ def test_each_file_of_the_first_cell_is_read_through_its_example(path):
     names = {}
     exec(parameters, names)
     files = {name: value for name, value in names.items() if isinstance(value, str)}
-    assert "plan" in files
+    assert "plan" in files or reads_a_lesson(path)
     for name, example in files.items():
         assert f'file_or_example({name}, "{example}")' in cells[0]
         assert not [cell for cell in cells if f"({name}," in cell.replace(f"file_or_example({name},", "")]
         assert Path(file_or_example(example, example)).samefile(NOTEBOOKS / example)
 
 
-def test_a_notebook_alone_says_that_it_uses_the_example(capsys):
-    assert read_by(NOTEBOOKS / "00_your_cluster.ipynb").title == "Orders"
+def test_a_lesson_without_a_plan_reads_the_packaged_example():
+    Path("news.toml").touch()
+    assert read_by(NOTEBOOKS / "01_load_balance.ipynb").title == "News"
+
+
+def test_a_saved_notebook_alone_says_that_it_uses_the_example(capsys):
+    assert read_by(SAVED / "00_your_cluster.ipynb").title == "Orders"
     assert capsys.readouterr().out == "Using the packaged example, because this folder has no orders.toml.\n"
 
 
@@ -90,25 +103,37 @@ def test_a_copy_fails_without_its_plan_although_that_had_the_name_of_the_example
 
 
 def test_set_changes_a_downloaded_original():
-    for name in ("orders.toml", "00_your_cluster.ipynb"):
-        shutil.copy(NOTEBOOKS / name, ".")
+    shutil.copy(NOTEBOOKS / "orders.toml", ".")
+    shutil.copy(SAVED / "00_your_cluster.ipynb", ".")
     for nodes in (15, 18):
         result = CliRunner().invoke(main, ["notebook", "orders.toml", "--to", ".", "--set", f"nodes={nodes}"])
         assert result.exit_code == 0, result.output
         assert read_by("00_your_cluster.ipynb").design.nodes == nodes
 
 
-def test_a_downloaded_original_does_not_pass_for_a_copy_of_another_plan():
+def test_a_copy_of_a_lesson_reads_the_plan_with_its_overrides():
+    shutil.copy(NOTEBOOKS / "orders.toml", "news.toml")
+    for nodes in (15, 18):
+        result = CliRunner().invoke(main, ["notebook", "news.toml", "1", "--to", ".", "--set", f"nodes={nodes}"])
+        assert result.exit_code == 0, result.output
+        plan = read_by("01_load_balance.ipynb")
+        assert (plan.title, plan.design.nodes) == ("Orders", nodes)
+
+
+@pytest.mark.parametrize(
+    ("folder", "message"), [(SAVED, "news.toml"), (NOTEBOOKS, "names no plan")], ids=["saved", "new"]
+)
+def test_a_downloaded_original_does_not_pass_for_a_copy_of_another_plan(folder, message):
     shutil.copy(NOTEBOOKS / "orders.toml", "mine.toml")
-    shutil.copy(NOTEBOOKS / "01_load_balance.ipynb", ".")
+    shutil.copy(folder / "01_load_balance.ipynb", ".")
     result = CliRunner().invoke(main, ["notebook", "mine.toml", "1", "--to", "."])
     assert result.exit_code == 2
-    assert "news.toml" in result.output
+    assert message in result.output
 
 
 def test_a_downloaded_original_is_accepted_beside_a_plan_with_the_name_of_its_example():
     shutil.copy(NOTEBOOKS.parent / "data" / "systems" / "shop.toml", ".")
-    shutil.copy(NOTEBOOKS / "16_whole_system.ipynb", ".")
+    shutil.copy(SAVED / "16_whole_system.ipynb", ".")
     assert CliRunner().invoke(main, ["notebook", "shop.toml", "16", "--to", "."]).exit_code == 0
 
 

@@ -35,15 +35,21 @@ from scalemodel.charts import chart, sliders, table
 made, original = [], ipywidgets.SelectionSlider
 ipywidgets.SelectionSlider = lambda **options: made.append(original(**options)) or made[-1]
 
+requests = 1000
+
+def share(nodes):
+    return requests // nodes
+
 def draw(nodes=5):
     if nodes > 8:
         raise ValueError("too many nodes")
     with chart("Load") as ax:
         ax.bar(range(nodes), 1)
-    return table({"per node": [1000 // nodes]})
+    return table({"per node": [share(nodes)]})
 
 for _ in range(3):
     sliders(draw, nodes=[4, 8, 16])
+share = requests = None  # as a later cell may
 made[1].value, made[2].value = 8, 16
 """
 

@@ -12,12 +12,15 @@ import nbformat
 import pytest
 from answer_length import MAX_WORDS_OF_DECISION
 from notebook_marks import FOLLOW_THE_READER
+from notebook_rows import reads_a_lesson
 from paths import ROOT
 
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 MACHINE = re.compile(r"at 0x[0-9a-f]{6,}|/home/|/tmp/|/root/")
 PLAN_FIRST = {"00", "17"}
 MAX_LINES_OF_SENTENCE = 15
+MAX_LINES_OF_OPENING = 45
+VERDICT_HEADING = "## The verdict on a whole plan"
 SENTENCE_CALLS = {
     *("Answer", "says", "table", "format_bytes", "format_count", "format_share", "format_time"),
     *("to_frame", "to_numpy", "filter", "item", "pivot_table", "query", "set_index"),
@@ -77,8 +80,10 @@ def test_has_a_conclusion(path):
 
 @pytest.mark.parametrize("path", [path for path in NOTEBOOKS if path.name[:2] != "80"], ids=lambda path: path.name)
 def test_folds_at_most_40_percent_of_its_code(path):
+    """The opening is folded to keep its chart on the first screen, and has a limit of its own."""
+    cells = [cell for cell in code(path) if "Lesson.read(" not in cell.source]
     is_folded_by_line = [
-        "hide-input" in cell.metadata.get("tags", []) for cell in code(path) for _ in re.findall(r"\S.*", cell.source)
+        "hide-input" in cell.metadata.get("tags", []) for cell in cells for _ in re.findall(r"\S.*", cell.source)
     ]
     assert sum(is_folded_by_line) <= 0.4 * len(is_folded_by_line)
 
@@ -142,8 +147,25 @@ def test_the_title_is_a_subject_and_a_question(path):
     assert re.fullmatch(r"# [^:]+: .+\?", title(path))
 
 
+def opens_with_its_answer_and_chart(path):
+    heading, parameters, opening, *_ = nbformat.read(path, 4).cells
+    assert len(heading.source.split()) <= 45
+    assert parameters.source.startswith("plan = None")
+    assert opening.id == "first-figure"
+    assert "hide-input" in opening.metadata.tags
+    assert len(opening.source.splitlines()) <= MAX_LINES_OF_OPENING
+    answer, picture, *_ = (output.data for output in opening.outputs if output.data["text/plain"])
+    decision, sources = answer["text/plain"].rsplit("\n- ", 1)
+    assert 5 <= len(decision.split()) <= MAX_WORDS_OF_DECISION
+    assert "the example" in sources
+    assert "image/png" in picture
+
+
 @each_notebook
 def test_opens_with_a_computed_decision_of_at_most_50_words(path):
+    if reads_a_lesson(path):
+        opens_with_its_answer_and_chart(path)
+        return
     opening = takewhile(lambda cell: not cell.source.startswith("## "), nbformat.read(path, 4).cells)
     shown = [output.data for cell in opening for output in cell.get("outputs", []) if "data" in output]
     assert len(shown) == (2 if path.name[:2] in FOLLOW_THE_READER else 1), "these add a figure for the reader's numbers"
@@ -155,6 +177,13 @@ def test_opens_with_a_computed_decision_of_at_most_50_words(path):
 @pytest.mark.parametrize("path", [path for path in NOTEBOOKS if path.name[0] not in "89"], ids=lambda path: path.name)
 def test_the_full_answer_follows_the_lesson_unless_readers_come_for_it(path):
     cells = nbformat.read(path, 4).cells
+    if reads_a_lesson(path):
+        if path.name[:2] not in {*PLAN_FIRST, "16"}:
+            (position,) = (index for index, cell in enumerate(cells) if VERDICT_HEADING in cell.source)
+            assert "lesson.show_verdict(" in cells[position + 1].source
+            assert not [cell for cell in cells[position:] if re.search("## (How it works|The trade-off)", cell.source)]
+        assert not [cell for cell in cells if "## Your plan" in cell.source]
+        return
     (position,) = (index for index, cell in enumerate(cells) if "## Your plan" in cell.source)
     text = "\n".join(cell.source for cell in cells)
     before, _, after = text.partition("## Your plan")
@@ -167,7 +196,7 @@ def test_the_full_answer_follows_the_lesson_unless_readers_come_for_it(path):
 
 @each_notebook
 def test_no_comment_describes_the_plan_that_a_copy_replaces(path):
-    assert not re.search("^plan = .*#", code(path)[0].source, re.MULTILINE)
+    assert not re.search('^plan = ".*#', code(path)[0].source, re.MULTILINE)
 
 
 @each_notebook
@@ -279,7 +308,7 @@ def test_a_main_notebook_folds_only_drawings_sentences_and_its_choice_of_plan(nu
     cells = code(next(path for path in NOTEBOOKS if path.name.startswith(number)))
     folded = [cell.source for cell in cells if "hide-input" in cell.metadata.get("tags", [])]
     visible = [cell.source for cell in cells if cell.source not in folded]
-    assert all(re.search(r"(with chart|lesson\.says|Answer|Lesson\.of)\(", source) for source in folded)
+    assert all(re.search(r"(with chart|lesson\.says|Answer|Lesson\.(of|read))\(", source) for source in folded)
     sentences = [source for source in folded if not re.search(r"^ *with chart\(|^lesson = ", source, re.MULTILINE)]
     known_functions = {name for source in (*visible, *sentences) for name in function_names(source)}
     for source in sentences:
@@ -298,7 +327,9 @@ def test_sliders_and_axes_leave_no_placeholder(path):
 @each_notebook
 def test_the_text_after_a_lesson_does_not_call_its_plan_yours(path):
     """The lesson may describe an example. Advice to the reader comes at the end."""
-    text = "\n".join(cell.source for cell in nbformat.read(path, 4).cells).partition("Lesson.of(")[2]
+    cells = [cell for cell in nbformat.read(path, 4).cells if "Lesson.read(" not in cell.source]
+    text = "\n".join(cell.source for cell in cells)
+    text = text if reads_a_lesson(path) else text.partition("Lesson.of(")[2]
     explanation = re.split(r"^## (?:Conclusion|Things to try)", text, flags=re.MULTILINE)[0]
     explanation = explanation.replace("## Your plan", "")  # the heading of the reader's own answer
     assert not re.findall(r"[Yy]our (?:plan|cluster|nodes|store|workload)\b(?! has no spare)", explanation)

@@ -1,11 +1,14 @@
 """A notebook holds for the reader's cluster: its first cell is changed, and it still runs, answers and marks the plan.
 
-Each notebook takes two plans in the slow tier. The weekly tier has all plans, and moves each slider to both ends.
+Each notebook takes two plans in the slow tier. The weekly tier has all plans, and moves each slider to both ends
+after the last cell.
 """
 
 import ast
 import inspect
+import io
 import re
+from contextlib import redirect_stdout
 
 import matplotlib as mpl
 import matplotlib.pyplot as plt
@@ -13,6 +16,7 @@ import nbformat
 import numpy as np
 import pytest
 from notebook_marks import FOLLOW_THE_READER, MARKS, Mark
+from notebook_rows import reads_a_lesson
 from paths import ROOT, TEST_PLANS
 
 from scalemodel import charts
@@ -46,6 +50,8 @@ def notebook_cases():
         first, *others = SYSTEMS if "whole_system" in path.name else PLANS + OTHER_STORES
         other = others[number % len(others)]  # nbval runs a plan like the first
         yield pytest.param(path, other, False, id=f"{path.stem}-{other.stem}", marks=pytest.mark.slow)
+        if reads_a_lesson(path):
+            yield pytest.param(path, None, True, id=f"{path.stem}-example-sliders", marks=pytest.mark.weekly)
         for plan in (first, *others):
             yield pytest.param(path, plan, True, id=f"{path.stem}-{plan.stem}-sliders", marks=pytest.mark.weekly)
 
@@ -73,6 +79,17 @@ def run(source, names):
     shown = eval(compile(ast.Expression(last.value), "<cell>", "eval"), names)
     getattr(shown, "_repr_html_", shown.__repr__)()
     return shown
+
+
+def run_for_text(source, names):
+    """Run a cell and return all the text that it prints and displays."""
+    with redirect_stdout(io.StringIO()) as printed:
+        shown = run(source, names)
+    return printed.getvalue() + ("" if shown is None else repr(shown))
+
+
+def texts_of(figure):
+    return [text.get_text() for text in figure.findobj(mpl.text.Text)]
 
 
 def cells_on_fixed_numbers(cells):
@@ -108,35 +125,86 @@ def run_fixed_cell(key, source, names, marks):
 
 
 @pytest.fixture
-def marks(monkeypatch, moves_sliders):
-    """Record the axes and the position of each mark that is drawn while the sliders are at their start."""
+def marks(monkeypatch):
+    """Record the axes and the position of each mark that is drawn."""
     recorded, draw_mark = [], charts.mark
 
     def mark(ax, x=None, y=None, label="your plan"):
         draw_mark(ax, x, y, label)
         recorded.append((ax, x, y))
 
-    def sliders(draw, **choices):
-        assert all(isinstance(choice, charts.Slider) for choice in choices.values()), "a slider has no label"
-        shown = draw()
-        mark_count = len(recorded)
-        for name, slider in choices.items() if moves_sliders else ():
-            options = slider.options(inspect.signature(draw).parameters[name].default)
-            for _, value in (options[0], options[-1]):
-                assert not UNKNOWN.search(repr(draw(**{name: value}) or ""))
-        del recorded[mark_count:]
-        return shown
-
     monkeypatch.setattr(charts, "mark", mark)
-    monkeypatch.setattr(charts, "sliders", sliders)
     return recorded
 
 
+@pytest.fixture
+def slider_moves(monkeypatch):
+    """Record the function and the value that each end of each slider would call, with the names that it keeps."""
+    moves = []
+
+    def sliders(draw, **choices):
+        assert all(isinstance(choice, charts.Slider) for choice in choices.values()), "a slider has no label"
+        shown = draw()
+        for name, slider in choices.items():
+            options = slider.options(inspect.signature(draw).parameters[name].default)
+            moves.extend((charts._with_current_names(draw), {name: value}) for _, value in (options[0], options[-1]))
+        return shown
+
+    monkeypatch.setattr(charts, "sliders", sliders)
+    return moves
+
+
 @pytest.mark.parametrize(("path", "plan", "moves_sliders"), list(notebook_cases()))
-def test_answers_for_any_plan(path, plan, moves_sliders, marks, monkeypatch, tmp_path):
-    if plan.stem == "three_regions" and path.name[:2] in MANY_SEARCHES:
+def test_answers_for_any_plan(path, plan, moves_sliders, marks, slider_moves, monkeypatch, tmp_path):
+    if plan and plan.stem == "three_regions" and path.name[:2] in MANY_SEARCHES:
         plan = scaled_down(plan, tmp_path)
     monkeypatch.chdir(path.parent)
+    check = follows_its_lesson if reads_a_lesson(path) else answers_before_its_lesson
+    check(path, plan, moves_sliders, marks)
+    with mpl.rc_context({"backend": "agg"}):
+        for draw, values in slider_moves if moves_sliders else ():
+            assert not UNKNOWN.search(repr(draw(**values) or ""))
+            plt.close("all")
+
+
+def follows_its_lesson(path, plan, moves_sliders, marks):
+    """Run a notebook that reads a `Lesson`. It answers for the reader, and never calls an example the reader's."""
+    names = {}
+    first, *cells = code(path)
+    run(first.source, names)
+    names["plan"] = plan and str(plan)
+    question = next((each for each in QUESTIONS.values() if each.notebook == path.stem), None)
+    options = {name: names[name] for name in question.options if names[name] is not None} if question else {}
+    fixed_sources = set(cells_on_fixed_numbers(cells))
+    with mpl.rc_context({"backend": "agg", "figure.max_open_warning": 0}):
+        for cell in cells:
+            if cell.source in fixed_sources:
+                run_fixed_cell((path, cell.id, moves_sliders), cell.source, names, marks)
+                continue
+            text = run_for_text(cell.source, names)
+            assert not UNKNOWN.search(text), text
+            lesson = names["lesson"]
+            figures = list(map(plt.figure, plt.get_fignums()))
+            explains_the_example = plan and (cell is cells[0] or "show_verdict(" in cell.source)
+            if lesson.is_example and not explains_the_example:
+                texts = [text, *(label for figure in figures for label in texts_of(figure))]
+                assert not [text for text in texts if re.search(r"\byour (plan|cluster|system)", text, re.IGNORECASE)]
+            if cell is cells[0]:
+                assert figures, "the answer has no chart"
+                assert "example" in text or not lesson.is_example
+            for figure in figures:
+                drawn_in_full(figure)
+            plt.close("all")
+    if question and not lesson.is_example and (plan == PLANS[0] or not moves_sliders):  # it passes on its parameters
+        assert lesson.answer.to_dict() == read_plan(plan)._ask(question.name, **options).to_dict()
+    assert len(marks) >= 3 or path.name[:2] not in FOLLOW_THE_READER
+    expected = MARKS.get(path.name[:2], lambda *_: [Mark(x, y) for _, x, y in marks])
+    marked_as_expected(marks, list(expected(lesson.plan, lesson.answer)))
+    assert not untaught_names(cells, names)
+
+
+def answers_before_its_lesson(path, plan, moves_sliders, marks):
+    """Run a notebook that asks its plan, and then chooses an example with `Lesson.of`."""
     names = {}
     first, *cells = code(path)
     run(first.source, names)
@@ -227,7 +295,7 @@ def untaught_names(cells, names):
 
 def speaks_of_the_example(shown, figures):
     """Each computed sentence says that it describes an example, and no table or chart calls the example yours."""
-    texts = [text.get_text() for figure in figures for text in figure.findobj(mpl.text.Text)]
+    texts = [text for figure in figures for text in texts_of(figure)]
     if isinstance(shown, Answer):
         assert re.search("example|benchmarked", shown.text, re.IGNORECASE), shown.text
     texts.append(repr(shown).replace("not your plan", ""))

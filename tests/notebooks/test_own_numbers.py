@@ -9,7 +9,8 @@ import matplotlib as mpl
 import matplotlib.pyplot as plt
 import numpy as np
 import pytest
-from notebooks.test_other_clusters import UNKNOWN, code, drawn_in_full, run
+from notebook_rows import ROWS, reads_a_lesson
+from notebooks.test_other_clusters import UNKNOWN, code, drawn_in_full, run, run_for_text, texts_of
 from paths import ROOT, TEST_PLANS
 
 from scalemodel import Plan, charts, read_plan
@@ -24,6 +25,10 @@ UNITS = {"µs": 1e-6, "ms": 1e-3, "s": 1, "min": 60, "h": 3600, "days": 86_400, 
 YEAR = 365.25 * 86_400
 
 
+def path_of(number):
+    return next((ROOT / "notebooks").glob(f"{number}_*.ipynb"))
+
+
 @pytest.fixture
 def notebook(monkeypatch):
     """A function that runs a notebook with parameters: its first screen, or all of it. It returns the sentences."""
@@ -36,7 +41,7 @@ def notebook(monkeypatch):
         marks.append((ax, x, y))
 
     def run_with(number, *, whole=False, **parameters):
-        first, *cells = code(next((ROOT / "notebooks").glob(f"{number}_*.ipynb")))
+        first, *cells = code(path_of(number))
         names = {}
         run(first.source, names)
         assert parameters.keys() <= names.keys()
@@ -44,7 +49,10 @@ def notebook(monkeypatch):
         sentences = {}
         for cell in cells:
             with mpl.rc_context({"backend": "agg"}):
-                if isinstance(shown := run(cell.source, names), Answer):
+                if "Lesson.read(" in cell.source:
+                    sentences[cell.id] = run_for_text(cell.source, names)
+                    assert not UNKNOWN.search(sentences[cell.id]), sentences[cell.id]
+                elif isinstance(shown := run(cell.source, names), Answer):
                     assert not UNKNOWN.search(shown.text), shown.text
                     sentences[cell.id] = shown.text
                 for figure in plt.get_fignums():
@@ -60,6 +68,42 @@ def notebook(monkeypatch):
 
     monkeypatch.setattr(charts, "mark", mark)
     return run_with
+
+
+def outputs_of(number, parameters):
+    """Run a notebook, and return the texts of its cells and the texts and points of its charts."""
+    first, *cells = code(path_of(number))
+    names = {}
+    run(first.source, names)
+    names |= parameters
+    outputs = []
+    for cell in cells:
+        with mpl.rc_context({"backend": "agg"}):
+            outputs.append(run_for_text(cell.source, names))
+        for figure in map(plt.figure, plt.get_fignums()):
+            outputs.append(texts_of(figure))
+            outputs += [line.get_xydata().tobytes() for ax in figure.axes for line in ax.lines]
+            outputs += [bar.get_bbox().bounds for ax in figure.axes for bars in ax.containers for bar in bars]
+        plt.close("all")
+    return outputs
+
+
+@pytest.mark.parametrize("number", [number for number, row in ROWS.items() if row.typed])
+def test_typed_numbers_get_no_figure_from_the_load_or_the_targets_of_the_example(number, monkeypatch):
+    assert reads_a_lesson(path_of(number))
+    row = ROWS[number]
+    before = outputs_of(number, row.typed)
+    monkeypatch.setattr(
+        "scalemodel.plan.lesson._example", lambda name: read_plan(ROOT / "notebooks" / name, row.ignored)
+    )
+    assert outputs_of(number, row.typed) == before
+
+
+def test_each_table_and_chart_of_the_ring_has_the_typed_nodes():
+    texts = repr([output for output in outputs_of("01", {"nodes": 40}) if isinstance(output, str | list)])
+    assert "**493 vnodes**" in texts
+    assert "tokens on 40 nodes" in texts
+    assert not re.search(r"(?<![\d.,])39(?![\d.,%])", texts)
 
 
 def bold_figures(sentences):
@@ -79,16 +123,16 @@ def test_the_stated_vnodes_keep_sampled_rings_at_the_limit(notebook, nodes, limi
 
     assert imbalance(vnodes) < limit + 0.002
     assert imbalance(math.floor(0.9 * vnodes)) > limit
-    assert "not from data placement" not in sentences["cell-2"]
+    assert f"From the first cell: nodes {nodes}," in sentences["first-figure"]
 
 
 def test_vnodes_are_an_example_for_a_store_without_a_ring(notebook):
-    assert "example" in notebook("01", plan=str(TEST_PLANS / "questions" / "redis.toml"))["first-figure"]
+    assert "has no ring" in notebook("01", plan=str(TEST_PLANS / "questions" / "redis.toml"))["first-figure"]
 
 
 @pytest.mark.parametrize(
     ("p50", "p99", "seconds", "whole"),
-    [("5 ms", "120 ms", (0.005, 0.12), False), (0.00005, "0.2 ms", (5e-5, 2e-4), False), (0.5, 2, (0.5, 2), True)],
+    [("5 ms", "120 ms", (0.005, 0.12), False), (0.00005, "0.2 ms", (5e-5, 2e-4), False), (0.5, 2.0, (0.5, 2), True)],
 )
 def test_the_stated_p99s_are_those_of_sampled_replicas(notebook, p50, p99, seconds, whole):
     sigma = math.log(seconds[1] / seconds[0]) / NormalDist().inv_cdf(0.99)
@@ -175,10 +219,13 @@ def test_the_stated_downtimes_are_binomial(notebook, number, nodes, node_down, s
 @pytest.mark.parametrize(
     ("number", "parameters", "message"),
     [
+        ("01", {"max_imbalance": 0.9}, "^max_imbalance must be greater than 1"),
+        ("04", {"p50": 3, "p99": 40}, "^p50 is 3 without a unit"),
         ("04", {"p50": "5 ms", "p99": "1 ms"}, "a higher percentile cannot be faster"),
         ("05", {"p99": "5 ms"}, "set p50 too"),
         ("08", {"log": "missing.csv"}, "cannot be read.*missing.csv"),
         ("10", {"nodes": 2, "zones": 3}, "one node per zone"),
+        ("10", {"node_down": "abc"}, "^node_down "),
     ],
 )
 def test_a_bad_number_fails_with_one_sentence(notebook, number, parameters, message):

@@ -1,14 +1,134 @@
-"""The parameters in the first cell of a notebook, as changes of its plan."""
+"""The numbers of a notebook: how those of its first cell are read, and how they change or come from its plan."""
 
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from typing import Any, cast
 
 from .._base import check as _check
 from .._base.mapping import without_none
+from ..display import format_bytes, format_count, format_share, format_time
 from ..errors import InputError
 from .base_plan import BasePlan
+from .cluster_model.state.uncertain_defaults import POPULARITY_KEYS
+from .file.tables.amounts import KEY_AMOUNTS
 from .file.tables.observed import MEASUREMENTS
+from .file.tables.values import KEY_PLACEHOLDER, Amount, WholeNumber, as_decimal
 from .plan import Plan
-from .quantity import quantity
+from .questions import SHARE
+lazy from .questions.cache_size import DEFAULT_OBJECT_BYTES
+lazy from .questions.moving_data.analysis import DEFAULT_BANDWIDTH
+
+PLAN_PARAMETERS = ("nodes", "zones", "node_down", "p50", "p99", "log")
+"""The parameters that change a plan."""
+
+AMOUNTS: Mapping[str, Amount | None] = {
+    "nodes": WholeNumber("count"),
+    "zones": WholeNumber("count"),
+    "node_down": None,
+    "p50": KEY_AMOUNTS["latency.*.*"],
+    "p99": KEY_AMOUNTS["latency.*.*"],
+    "log": None,
+    "max_imbalance": Amount("times", low=1, above=True),
+    "hit_ratio": SHARE,
+}
+"""The amount of each parameter that is no option of a question, or None if `with_parameters` reads it."""
+
+
+@dataclass(frozen=True)
+class PlanNumber:
+    """A number that a lesson can take from a plan.
+
+    Attributes
+    ----------
+    of : callable
+        Returns the number of a plan, or None if the plan has none.
+    keys : tuple of str
+        The keys that state the number. Without any of them, it is a default.
+    text : callable
+        Writes the number with its unit.
+    """
+
+    of: Callable[[Plan], Any]
+    keys: tuple[str, ...]
+    text: Callable[[Any], str] = "{:,}".format
+
+
+def _size_text(size: float) -> str:
+    return format_bytes(size, decimal=True)
+
+
+def _failures(plan: Plan) -> Any:
+    if plan.design.risks.failures is None:
+        raise InputError("the downtime of a node is unknown: set risks.down in the plan")
+    return plan.design.risks.failures
+
+
+def _object_bytes(plan: Plan) -> float:
+    return DEFAULT_OBJECT_BYTES if plan.workload.object_size is None else plan.workload.mean_object_size
+
+
+_LATENCY_KEYS = ("latency.read", "observed.read_p99")
+
+PLAN_NUMBERS = {
+    "store": PlanNumber(lambda plan: plan.design.placing.system or "generic", ("system",), str),
+    "nodes": PlanNumber(
+        lambda plan: None if plan.design.placing.is_serverless else plan.design.nodes,
+        ("cluster.nodes", "cluster.zones", "cluster.regions"),
+    ),
+    "zones": PlanNumber(lambda plan: plan.design.zones, ("cluster.zones",)),
+    "replicas": PlanNumber(lambda plan: plan.design.replicas, ("placement.replicas",)),
+    "node_down": PlanNumber(lambda plan: _failures(plan).node, ("risks.down.node",), format_share),
+    "zone_down": PlanNumber(lambda plan: _failures(plan).levels.get("zone", 0.0), ("risks.down.zone",), format_share),
+    "restarts": PlanNumber(
+        lambda plan: plan.design.risks.failovers_per_year, ("risks.failovers_per_year",), "{:g} per year".format
+    ),
+    "p50": PlanNumber(lambda plan: float(plan.design.latency.read.quantile(0.5)), _LATENCY_KEYS, format_time),
+    "p99": PlanNumber(lambda plan: float(plan.design.latency.read.quantile(0.99)), _LATENCY_KEYS, format_time),
+    "bandwidth": PlanNumber(
+        lambda plan: plan.design.bandwidth or DEFAULT_BANDWIDTH,
+        ("cluster.rebalance_bandwidth",),
+        lambda bandwidth: f"{_size_text(bandwidth)}/s",
+    ),
+    "peak_rate": PlanNumber(
+        lambda plan: plan.workload.load.peak(), ("workload.rate",), lambda rate: f"{format_count(rate)} requests/s"
+    ),
+    "read_fraction": PlanNumber(lambda plan: plan.workload.read_fraction, ("workload.read_fraction",), format_share),
+    "object_bytes": PlanNumber(_object_bytes, ("workload.object_bytes", "workload.data"), _size_text),
+    "popularity": PlanNumber(
+        lambda plan: plan.workload.popularity,
+        POPULARITY_KEYS,
+        lambda keys: f"of {format_count(keys.n)} keys ({format_share(float(keys.pmf(0)))} for the hottest)",
+    ),
+}
+
+
+def read_parameter(name: str, value: Any, amount: Amount | None) -> Any:
+    """Read a value as a plan's file does, and name the parameter in an error. A float is always a time in seconds.
+
+    Examples
+    --------
+    >>> read_parameter("budget", "7%", SHARE), read_parameter("p99", 0.25, AMOUNTS["p99"])
+    (0.07, 0.25)
+    """
+    if value is None or amount is None:
+        return value
+    is_seconds = amount.kind == "seconds" and isinstance(value, float)
+    try:
+        number = amount.read(value if is_seconds else amount.typed(value, name))
+    except InputError as error:
+        raise InputError(str(error).replace(KEY_PLACEHOLDER, name)) from None
+    return int(number) if amount.kind == "count" and number == int(number) else number
+
+
+def parameter_text(name: str, value: Any, amount: Amount | None) -> str:
+    """Write the value of a parameter with its unit."""
+    if name in PLAN_NUMBERS:
+        return PLAN_NUMBERS[name].text(value)
+    if amount is None:
+        return value if isinstance(value, str) else "as given"
+    if amount.kind == "share":
+        return f"{100 * value:g}%"
+    return format_time(value) if amount.kind == "seconds" else f"{value:,g}"
 
 
 def with_parameters[P: BasePlan](
@@ -36,8 +156,8 @@ def with_parameters[P: BasePlan](
     node_down : float or str, optional
         The share of the time for which a node is down, such as ``0.001`` or ``"0.1%"``.
     p50, p99 : float or str, optional
-        The percentiles of one idle replica, in seconds or as text such as ``"5 ms"``. Give both or neither. They
-        replace all stated and observed percentiles of reads and writes.
+        The percentiles of one idle replica, as a float in seconds or as text such as ``"5 ms"``. Give both or neither.
+        They replace all stated and observed percentiles of reads and writes.
     log : str, Path or Series, optional
         A log of the requested keys, as for `workload.trace`. It replaces the key popularity and the observed hits.
 
@@ -60,7 +180,7 @@ def with_parameters[P: BasePlan](
         return plan
     if not isinstance(plan, Plan):
         raise InputError(f"{names[0]} describes one cluster, but the plan is a whole system: set it to None")
-    values = without_none({"cluster.zones": zones, "risks.down.node": node_down, "workload.trace": log})
+    values = without_none({"cluster.zones": zones, "risks.down.node": _downtime(node_down), "workload.trace": log})
     replaced_readings = set() if log is None else {"hits"}
     if nodes is not None:
         values = _sizes(plan, _check.whole(nodes, "nodes", 1)) | values
@@ -85,11 +205,20 @@ def _sizes(plan: Plan, nodes: int) -> dict[str, Any]:
     return values
 
 
+def _downtime(node_down: float | str | None) -> float | None:
+    """Return the share of the time for which a node is down. As in a plan, "99.9%" is an uptime."""
+    if node_down is None:
+        return None
+    amount = KEY_AMOUNTS["risks.down.*"]
+    share = read_parameter("node_down", amount.typed(node_down, "node_down"), SHARE)
+    return float(share if share < 0.5 else 1 - as_decimal(share))
+
+
 def _percentiles(p50: float | str | None, p99: float | str | None) -> dict[str, float]:
     if p50 is None or p99 is None:
         raise InputError(f"p50 and p99 come together: set {'p50' if p50 is None else 'p99'} too, or both to None")
     return {
-        name: _check.positive(quantity(value, "seconds", name), name, " of seconds")
+        name: _check.positive(read_parameter(name, value, AMOUNTS[name]), name, " of seconds")
         for name, value in {"p50": p50, "p99": p99}.items()
     }
 

@@ -1,6 +1,7 @@
 """Copies of the notebooks for a plan of one's own."""
 
 import json
+import re
 import threading
 import time
 
@@ -155,7 +156,10 @@ def test_overrides_become_a_parameter_of_each_notebook(tmp_path):
         variables = {}
         exec(parameters, variables)
         assert variables["overrides"] == {"nodes": 48, "as_of": "2026-01-15"}
-        assert parameters.count("overrides") == "".join(others).count("read_plan(plan, overrides)") == 1
+        calls = re.findall(
+            r"read_plan\(plan, overrides\)|Lesson\.read\(\s*plan,[^,]+,[^,]+, overrides\b", "".join(others)
+        )
+        assert parameters.count("overrides") == len(calls) == 1
 
 
 @pytest.mark.slow

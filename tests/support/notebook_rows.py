@@ -1,0 +1,39 @@
+"""What the tests need to know about each notebook that takes a plan."""
+
+from typing import Any, NamedTuple
+
+import nbformat
+
+
+class Row(NamedTuple):
+    """`typed` has numbers for the first cell that change the example plan. No output may then follow its other keys.
+
+    `ignored` has changes of the example's load and targets that must not matter with these numbers.
+    """
+
+    typed: dict[str, Any] | None = None
+    ignored: dict[str, Any] | None = None
+
+
+OTHER_TARGETS = {"targets.utilisation": "20%", "targets.read_p99": "3 ms", "targets.availability": "99.9999%"}
+OTHER_LOAD = {"workload.rate": 400_000, "workload.read_fraction": "50%"} | OTHER_TARGETS
+
+ROWS = {
+    # Load balance
+    "01": Row({"nodes": 40}, OTHER_LOAD),
+    # Tail latency
+    "04": Row(),
+    # Quorum latency
+    "05": Row(),
+    # Cache size
+    "08": Row(),
+    # Availability
+    "10": Row({"nodes": 10, "zones": 4, "node_down": "0.2%"}, OTHER_LOAD),
+    # Replication factor
+    "18": Row(),
+}
+
+
+def reads_a_lesson(path):
+    """Return whether a notebook takes its numbers from `Lesson.read`."""
+    return any("Lesson.read(" in cell.source for cell in nbformat.read(path, 4).cells if cell.cell_type == "code")
