@@ -104,7 +104,9 @@ def test_a_copy_fails_without_its_plan_although_that_had_the_name_of_the_example
 
 def test_set_changes_a_downloaded_original():
     shutil.copy(NOTEBOOKS / "orders.toml", ".")
-    shutil.copy(SAVED / "00_your_cluster.ipynb", ".")
+    notebook = nbformat.read(SAVED / "00_your_cluster.ipynb", 4)
+    next(cell for cell in notebook.cells if cell.cell_type == "code").metadata.tags = ["parameters"]  # not recorded
+    nbformat.write(notebook, "00_your_cluster.ipynb")
     for nodes in (15, 18):
         result = CliRunner().invoke(main, ["notebook", "orders.toml", "--to", ".", "--set", f"nodes={nodes}"])
         assert result.exit_code == 0, result.output

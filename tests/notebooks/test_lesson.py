@@ -41,6 +41,12 @@ def test_a_plan_that_does_not_fit_gets_a_reason_and_no_verdict_on_the_example(pl
     assert why in text
     assert "busiest" not in text
     assert (lesson.plan.title, lesson.numbers.nodes) == ("News", 40)
+    assert lesson.own_plan.file == plan
+
+
+def test_a_lesson_that_lists_only_typed_numbers_still_names_the_example(capsys):
+    Lesson.read(None, "trending.toml", "hot-keys", cached=5).show_answer("Cache them.")
+    assert capsys.readouterr().out == "Cache them.\n- From the first cell: cached 5. All else is from the example.\n"
 
 
 def test_an_example_keeps_the_latency_of_a_plan_that_it_replaces():

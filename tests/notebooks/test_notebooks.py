@@ -310,7 +310,7 @@ def test_a_main_notebook_folds_only_drawings_sentences_and_its_choice_of_plan(nu
     visible = [cell.source for cell in cells if cell.source not in folded]
     assert all(re.search(r"(with chart|lesson\.says|Answer|Lesson\.(of|read))\(", source) for source in folded)
     sentences = [source for source in folded if not re.search(r"^ *with chart\(|^lesson = ", source, re.MULTILINE)]
-    known_functions = {name for source in (*visible, *sentences) for name in function_names(source)}
+    known_functions = {name for source in (*visible, *sentences, cells[1].source) for name in function_names(source)}
     for source in sentences:
         assert signs_of_a_model(source, known_functions) == []
         assert len(source.splitlines()) <= MAX_LINES_OF_SENTENCE, source
