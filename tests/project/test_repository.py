@@ -223,7 +223,7 @@ def test_every_notebook_is_listed_with_its_title_and_its_plan():
     for path in (ROOT / "notebooks").glob("*.ipynb"):
         sources = ["".join(cell["source"]) for cell in json.loads(path.read_text(encoding="utf-8"))["cells"]]
         title = sources[0].splitlines()[0].lstrip("# ")
-        plan = re.search(r'^plan = "(.+?)"', "\n".join(sources), re.MULTILINE)
+        plan = re.search(r'(?:^plan = |Lesson\.read\(\s*plan,\s*)"(.+?)"', "\n".join(sources), re.MULTILINE)
         plan_cell = f"[{Path(plan[1]).name}]({plan[1]})" if plan else "none"
         assert f"| {title} | [{path.name[:2]}]({path.name}) | {plan_cell}" in page
     assert [path.name for path in (ROOT / "notebooks").glob("*.toml") if path.name not in page] == []

@@ -67,6 +67,11 @@ def _object_bytes(plan: Plan) -> float:
     return DEFAULT_OBJECT_BYTES if plan.workload.object_size is None else plan.workload.mean_object_size
 
 
+def _read_latency(plan: Plan, share: float) -> float | None:
+    latency = plan.design.latency.read
+    return None if latency is None else float(latency.quantile(share))
+
+
 _LATENCY_KEYS = ("latency.read", "observed.read_p99")
 
 PLAN_NUMBERS = {
@@ -82,8 +87,8 @@ PLAN_NUMBERS = {
     "restarts": PlanNumber(
         lambda plan: plan.design.risks.failovers_per_year, ("risks.failovers_per_year",), "{:g} per year".format
     ),
-    "p50": PlanNumber(lambda plan: float(plan.design.latency.read.quantile(0.5)), _LATENCY_KEYS, format_time),
-    "p99": PlanNumber(lambda plan: float(plan.design.latency.read.quantile(0.99)), _LATENCY_KEYS, format_time),
+    "p50": PlanNumber(lambda plan: _read_latency(plan, 0.5), _LATENCY_KEYS, format_time),
+    "p99": PlanNumber(lambda plan: _read_latency(plan, 0.99), _LATENCY_KEYS, format_time),
     "bandwidth": PlanNumber(
         lambda plan: plan.design.bandwidth or DEFAULT_BANDWIDTH,
         ("cluster.rebalance_bandwidth",),
