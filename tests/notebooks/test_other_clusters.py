@@ -9,6 +9,7 @@ import inspect
 import io
 import re
 from contextlib import redirect_stdout
+from unittest.mock import patch
 
 import matplotlib as mpl
 import matplotlib.pyplot as plt
@@ -83,7 +84,8 @@ def run(source, names):
 
 def run_for_text(source, names):
     """Run a cell and return all the text that it prints and displays."""
-    with redirect_stdout(io.StringIO()) as printed:
+    as_in_a_kernel = patch("scalemodel.plan.lesson.display", lambda value: print(repr(value)))
+    with as_in_a_kernel, redirect_stdout(io.StringIO()) as printed:
         shown = run(source, names)
     return printed.getvalue() + ("" if shown is None else repr(shown))
 

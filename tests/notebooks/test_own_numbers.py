@@ -282,6 +282,9 @@ def test_the_first_answer_says_whether_a_pass_is_confirmed(notebook, tmp_path, n
     verdict = plan.evaluate()
     assert (verdict.holds, verdict.confirmed) == (True, rate == 15_000)
     plan.to_toml(tmp_path / "plan.toml")
-    fixed_size = {"sized": False} if number == "18" else {}
-    first_answer, *_ = notebook(number, plan=str(tmp_path / "plan.toml"), **fixed_size).values()
+    if number == "18":  # its verdict follows the lesson
+        outputs = outputs_of(number, {"plan": str(tmp_path / "plan.toml"), "sized": False})
+        (first_answer,) = re.findall(r'\*\*"replicas .*', "\n".join(text for text in outputs if isinstance(text, str)))
+    else:
+        first_answer, *_ = notebook(number, plan=str(tmp_path / "plan.toml")).values()
     assert ("not confirmed" in first_answer) != verdict.confirmed

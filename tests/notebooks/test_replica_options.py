@@ -23,11 +23,11 @@ UNEVEN = dict(zip(REGIONS, (3, 3, 2), strict=True))
     ],
     ids=["cassandra", "uneven", "one region", "cockroachdb", "mongodb", "kafka"],
 )
-def test_the_options_count_per_region_where_the_store_does(tmp_path, system, regions, replicas, varied):
+def test_the_options_count_per_region_where_the_store_does(system, regions, replicas, varied):
     cluster = {"nodes": 9, "zones": 3, "regions": regions, "capacity": 5000}
     plan = Plan.of(system=system, workload={"rate": 100}, cluster=cluster, placement={"replicas": replicas})
     cells = nbformat.read(ROOT / "notebooks/18_replicas_and_regions.ipynb", 4).cells
-    source = next(cell.source for cell in cells if "vary = {}" in cell.source)
-    names = {"plan": str(plan.to_toml(tmp_path / "db.toml")), "nodes": None, "zones": None, "node_down": None}
-    exec(source.partition("options = ")[0], names)
-    assert names["vary"] == varied
+    source = next(cell.source for cell in cells if "def replica_options" in cell.source)
+    names = {}
+    exec(source.partition("\nown = ")[0], names)
+    assert names["replica_options"](plan) == varied

@@ -17,20 +17,22 @@ class Row(NamedTuple):
 
 OTHER_TARGETS = {"targets.utilisation": "20%", "targets.read_p99": "3 ms", "targets.availability": "99.9999%"}
 OTHER_LOAD = {"workload.rate": 400_000, "workload.read_fraction": "50%"} | OTHER_TARGETS
+LOWER_LOAD = OTHER_LOAD | {"workload.rate": 10_000}
+"""For a lesson on speculative reads, which an overloaded example cannot send."""
 
 ROWS = {
     # Load balance
     "01": Row({"nodes": 40}, OTHER_LOAD),
     # Tail latency
-    "04": Row(),
+    "04": Row({"p50": "3 ms", "p99": "40 ms"}, LOWER_LOAD),
     # Quorum latency
-    "05": Row(),
+    "05": Row({"p50": "3 ms", "p99": "40 ms"}, OTHER_LOAD | {"targets.stale_after": "1 s"}),
     # Cache size
     "08": Row(),
     # Availability
     "10": Row({"nodes": 10, "zones": 4, "node_down": "0.2%"}, OTHER_LOAD),
     # Replication factor
-    "18": Row(),
+    "18": Row({"nodes": 9, "zones": 3, "node_down": "0.2%"}, OTHER_LOAD),
 }
 
 

@@ -1,0 +1,135 @@
+"""The lessons on moving data, hot keys, latency, leaders and replicas show the reader's numbers, and only those."""
+
+import re
+from itertools import combinations
+
+import matplotlib as mpl
+import matplotlib.pyplot as plt
+import numpy as np
+import pytest
+from notebooks.test_other_clusters import code, run, run_for_text, slider_moves  # noqa: F401
+from notebooks.test_own_numbers import YEAR, path_of
+from paths import TEST_PLANS
+
+from scalemodel import Plan
+
+pytestmark = pytest.mark.slow
+
+WORKLOAD = {"rate": 5000, "objects": 10**9, "object_bytes": 1000, "read_fraction": 0.8}
+
+
+def run_notebook(number, *, whole=True, **parameters):
+    """Run a notebook or its opening. Return its names, the text of each cell, and its axes by their titles."""
+    first, *cells = code(path_of(number))
+    names = {}
+    run(first.source, names)
+    assert parameters.keys() <= names.keys()
+    names |= parameters
+    texts, charts = [], {}
+    for cell in cells if whole else cells[:1]:
+        with mpl.rc_context({"backend": "agg"}):
+            texts.append(run_for_text(cell.source, names))
+        for figure in map(plt.figure, plt.get_fignums()):
+            charts |= {ax.get_title("left") or ax.get_title(): ax for ax in figure.axes}
+        plt.close("all")
+    return names, texts, charts
+
+
+def saved(folder, **tables):
+    return str(Plan.of(**tables).to_toml(folder / "plan.toml"))
+
+
+def test_the_hedge_delay_moves_the_curves_after_the_last_cell(slider_moves):  # noqa: F811
+    run_notebook("04")
+    with mpl.rc_context({"backend": "agg"}):
+        early, late = (draw(**values).to_frame() for draw, values in slider_moves if "percentile" in values)
+    plt.close("all")
+    assert early["p99 (ms)"][1] < late["p99 (ms)"][1] / 5
+
+
+def test_a_budget_in_percent_is_marked_as_a_share():
+    _, texts, charts = run_notebook("04", budget="12%")
+    assert "budget 12%" in texts[0]
+    (line,) = (line for line in charts["What extra load buys at the tail"].lines if line.get_label() == "budget")
+    assert line.get_xdata()[0] == pytest.approx(0.12)
+
+
+def test_the_quoted_read_of_all_replicas_has_a_bar_among_the_levels():
+    _, texts, charts = run_notebook("05")
+    quoted_ms = float(re.search(r"all three \*\*([\d.]+) ms", texts[0])[1])
+    ax = charts["What fresh reads cost in latency"]
+    reads = {
+        label.get_text(): bar.get_width() for label, bar in zip(ax.get_yticklabels(), ax.containers[0], strict=True)
+    }
+    assert reads["R=3, W=1, 0% stale"] == pytest.approx(quoted_ms, rel=0.03)
+
+
+def test_availability_and_replication_factor_open_with_the_same_downtimes():
+    first, second = (run_notebook(number, whole=False)[1][0].splitlines()[0] for number in ("10", "18"))
+    assert first == second
+    assert "**53.3 min** per year with 5 replicas in 3 zones" in first
+
+
+def test_four_replicas_in_three_zones_have_one_downtime_and_a_label_of_their_own():
+    _, texts, charts = run_notebook("18", nodes=9, zones=3, node_down="0.2%")
+    node, zone = 0.002, 0.0001
+    by_hand = YEAR / 60 * (zone + 6 * node**2 + 6 * node * zone)  # the zone with two replicas, or any two failures
+    one_key = charts["Three downtimes by replication factor"].lines[0].get_ydata()
+    assert one_key[3] == pytest.approx(by_hand, rel=0.005)
+    assert sum(bool(re.search(r"^ *4 .* 65\.8 ", text, re.MULTILINE)) for text in texts) == 2
+    assert "option" not in "".join(texts), "a verdict on the load of the example"
+
+    figure = charts["Cost and downtime by replication factor"].figure
+    figure.draw_without_rendering()
+    labels = [text for text in figure.findobj(mpl.text.Text) if re.fullmatch(r"RF \d", text.get_text())]
+    assert len(labels) == 5
+    assert not any(a.get_window_extent().overlaps(b.get_window_extent()) for a, b in combinations(labels, 2))
+
+
+def test_a_bandwidth_with_its_unit_halves_the_copying():
+    _, texts, charts = run_notebook("02", bandwidth="50 MB/s")
+    assert "**42 min** if a node fails" in texts[0]  # 8 nodes send 1,000 GB
+    assert "From the first cell: bandwidth 50 MB/s." in texts[0]
+    assert "Smaller nodes join sooner, at 50 MB/s" in charts
+
+
+@pytest.mark.parametrize("number", ["02", "03"])
+def test_a_question_that_does_not_apply_gets_no_verdict_on_the_example(number):
+    _, texts, _ = run_notebook(number, plan=str(TEST_PLANS / "notebooks" / "postgresql.toml"))
+    assert "does not apply to your plan. The lesson uses the example." in texts[0]
+    assert "every node holds all" in texts[-1]
+    assert not re.search("Replace a failed node|cache for the|Messages|Trending", texts[-1])
+
+
+@pytest.mark.parametrize(("nodes", "zones", "exchanging"), [(30, 3, 10), (20, 4, 20), (7, 1, 7), (8, 2, 8)])
+def test_a_removal_spreads_the_data_of_the_readers_node(tmp_path, nodes, zones, exchanging):
+    cluster = {"nodes": nodes, "zones": zones, "capacity": 9000}
+    names, *_ = run_notebook("02", plan=saved(tmp_path, system="cassandra", workload=WORKLOAD, cluster=cluster))
+    removal = names["changes"].iloc[:, 0].dropna()
+    assert (len(removal), names["m"]) == (nodes, exchanging)
+    assert -removal.min() == pytest.approx(3000 / nodes, rel=0.15)
+    assert 0 < (removal > 1e-6).sum() < exchanging
+
+
+@pytest.mark.parametrize("nodes", [1, 40])
+def test_the_hot_key_lesson_has_the_readers_nodes_and_named_key(tmp_path, nodes):
+    workload = WORKLOAD | {"hot_keys": {"home": 0.2}}
+    cluster = {"nodes": nodes, "zones": min(nodes, 3), "capacity": 9000}
+    names, *_ = run_notebook("03", plan=saved(tmp_path, system="cassandra", workload=workload, cluster=cluster))
+    assert names["by_nodes"]["nodes"][0] == nodes
+    assert names["remedies"].loc["none", 1.0] == pytest.approx(0.2 * max(nodes, 4) + 0.8, rel=0.02)
+
+
+@pytest.mark.parametrize(
+    ("positions", "to_majority"), [((0, 40), 40), ((0, 10, 90), 10), ((0, 10, 30, 70, 150), 30)], ids=str
+)
+def test_a_write_waits_for_the_nearest_majority_of_the_readers_regions(tmp_path, positions, to_majority):
+    regions = {f"region{position}": position for position in positions}
+    trips = [{"between": [a, b], "seconds": f"{regions[b] - regions[a]} ms"} for a, b in combinations(regions, 2)]
+    cluster = {"nodes": 3 * len(regions), "regions": list(regions), "round_trips": trips, "capacity": 9000}
+    placement = {"replicas": max(len(regions), 3)}
+    plan = saved(tmp_path, system="cockroachdb", workload=WORKLOAD, cluster=cluster, placement=placement)
+    names, *_ = run_notebook("06", plan=plan)
+    writes_ms = [1000 * names["raft"].commit_latency(region).mean() for region in regions]
+    assert writes_ms == pytest.approx(np.add(positions, to_majority))
+    assert names["rows"][0]["write (ms)"] == pytest.approx(to_majority)
