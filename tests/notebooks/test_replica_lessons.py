@@ -97,7 +97,7 @@ def test_a_bandwidth_with_its_unit_halves_the_copying():
 def test_a_question_that_does_not_apply_gets_no_verdict_on_the_example(number):
     _, texts, _ = run_notebook(number, plan=str(TEST_PLANS / "notebooks" / "postgresql.toml"))
     assert "does not apply to your plan. The lesson uses the example." in texts[0]
-    assert "every node holds all" in texts[-1]
+    assert "Every node holds all" in texts[-1]
     assert not re.search("Replace a failed node|cache for the|Messages|Trending", texts[-1])
 
 
