@@ -20,7 +20,6 @@ from ..evaluation.figures import headroom_text
 from ..evaluation.verdict import Verdict
 from ..evaluation.verdict_parts import title_colour
 from ..file.descriptions.cluster_description import ClusterDescription
-from ..file.inputs.defaults import machines
 from ..file.inputs.editing import BaseDescription, number_of
 from ..forecasting.models import decimal_bytes
 from ..machines.managed_machines import system_machines
@@ -238,15 +237,9 @@ def _storage_controls(plan: ClusterDescription) -> Iterator[Control]:
 
 
 def _machine_names(design: Design) -> list[str]:
-    """Return the plan's machine, and the classes of its product or the machines of its price list."""
-    price_list = design.node.price_list
-    catalogue = system_machines(design.machine_system, price_list, design.machine)
-    short_list = machines(price_list)
-    names = [
-        name
-        for name, machine in catalogue.items()
-        if (machine.product or name in short_list) and objection_to(machine, design.placing.system) is None
-    ]
+    """Return the plan's machine, and all machines of its catalogue that a verdict can recommend."""
+    catalogue = system_machines(design.machine_system, design.node.price_list, design.machine)
+    names = [name for name, machine in catalogue.items() if objection_to(machine, design.placing.system) is None]
     return names if design.machine in names else [design.machine, *names]
 
 
