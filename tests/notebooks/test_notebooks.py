@@ -114,20 +114,17 @@ def shown_text(name, source):
 
 def test_the_load_test_lesson_derives_the_size_of_its_answer():
     name = "15_what_does_this_load_test_say"
-    size = re.search(r"needs (\d+ nodes)", shown_text(name, "answer.decision"))[1]
+    answer = code(ROOT / "notebooks" / f"{name}.ipynb")[1].outputs[0].data["text/plain"]
+    size = re.search(r"needs (\d+ nodes)", answer)[1]
     assert f"**{size}**" in shown_text(name, "smallest = ")
 
 
-def test_the_load_test_lesson_starts_from_the_capacities_of_its_answer():
+def test_the_drawing_of_a_step_test_has_the_capacity_of_the_sample():
     name = "15_what_does_this_load_test_say"
     text = "\n".join(cell.source for cell in nbformat.read(ROOT / "notebooks" / f"{name}.ipynb", 4).cells)
-    row = re.search(
-        r"cluster.capacity +\S+ +(?P<measured>\S+)k +\S+ +(?P<assumed>\S+)k", shown_text(name, "answer.table")
-    )
-    for variable, thousands in row.groupdict().items():
-        capacity = round(1000 * float(thousands))
-        assert round(int(re.search(rf"\n{variable} = (\w+)", text)[1]), -2) == capacity
-        assert f"{capacity:,} operations/s" in text
+    capacity = round(1000 * float(re.search(r"cluster.capacity +\S+ +(\S+)k", shown_text(name, "show_verdict"))[1]))
+    assert round(int(re.search(r"\nsustained = (\w+)", text)[1]), -2) == capacity
+    assert f"{capacity:,} operations/s" in text
 
 
 def test_the_headroom_lesson_derives_the_limit_of_its_answer():

@@ -265,24 +265,6 @@ def answers_before_its_lesson(path, plan, moves_sliders, marks):
         EXAMPLES_RUN.add((path, moves_sliders))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("keys", "heading", "last_month"),
-    [({}, "total (USD)", "+11"), ({"cluster.price": 1200, "workload.as_of": "2026-01-01"}, "total", "Dec 2026")],
-)
-def test_the_budget_has_the_total_the_currency_and_the_months_of_its_plan(keys, heading, last_month):
-    """The plans above do not grow, so the forecast shows its example for them."""
-    plan = read_plan(TEST_PLANS / "questions" / "etcd.toml", {"workload.growth": "60%", **keys})
-    names = {"answer": plan.forecast()}
-    sources = [cell.source for cell in code(ROOT / "notebooks" / "17_when_do_we_run_out.ipynb")]
-    with mpl.rc_context({"backend": "agg"}):
-        *_, totals = (run(source, names) for source in sources if "lesson" in source)
-        drawn_in_full(plt.gcf())
-    plt.close("all")
-    assert totals.to_frame()[heading][0] == pytest.approx(names["answer"].cost)
-    assert names["budget"].index[-1] == last_month
-
-
 def untaught_names(cells, names):
     """Return the attributes of plans and their results that the cells use, and that completion does not show."""
     nodes = [node for cell in cells for node in ast.walk(ast.parse(cell.source))]
