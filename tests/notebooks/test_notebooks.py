@@ -328,6 +328,7 @@ def test_the_text_after_a_lesson_does_not_call_its_plan_yours(path):
     text = "\n".join(cell.source for cell in cells)
     text = text if reads_a_lesson(path) else text.partition("Lesson.of(")[2]
     explanation = re.split(r"^## (?:Conclusion|Things to try)", text, flags=re.MULTILINE)[0]
+    explanation = explanation.removeprefix(title(path))  # the reader's question
     explanation = explanation.replace("## Your plan", "")  # the heading of the reader's own answer
     assert not re.findall(r"[Yy]our (?:plan|cluster|nodes|store|workload)\b(?! has no spare)", explanation)
 

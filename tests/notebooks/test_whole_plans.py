@@ -165,15 +165,11 @@ def test_the_budget_has_the_total_the_currency_and_the_months_of_its_plan(notebo
     assert names["budget"].index[-1] == last_month
 
 
-def test_the_forecast_of_a_system_names_each_component_that_grows_and_the_currency(notebook):
+def test_the_forecast_of_a_system_has_the_orders_the_nodes_of_each_component_and_the_currency(notebook):
     plan = read_plan(SHOP, {"workload.growth": "100%", "workload.as_of": "2027-01-01"})
     names, texts = notebook("17", "the end", plan)
-    nodes = names["components"].rename(columns=lambda name: name.removeprefix("nodes of "))
-    growing = [name for name, part in plan.system.parts.items() if name in nodes and nodes[name].max() > part.nodes]
-    assert len(growing) >= 4
-    assert [name for name in growing if f"for {name}" not in texts[0]] == []
-    assert "more node" in texts[0]
-    assert "in total" in texts[0]
+    assert texts[0].startswith(f"**{plan.forecast().decision}.**")
+    assert names["components"].columns.tolist() == [f"nodes of {name}" for name in plan.system.parts]
     assert "total (USD)" in names["totals"]
 
 
@@ -185,7 +181,7 @@ def test_the_median_of_the_lesson_runs_out_with_the_plan(notebook, growth):
 
 
 def test_the_example_is_not_added_to_the_readers_other_plans(notebook, tmp_path):
-    plan = even_cluster().replace(growth="50%", as_of="2027-01-01", price=1200)
+    plan = even_cluster().replace(growth="50%", as_of="2027-01-01", **{"cluster.price": 1200})
     plan.to_toml(tmp_path / "search.toml")
     names, texts = notebook("17", "lesson", others=[str(tmp_path / "search.toml")])
     assert names["together"].cost == pytest.approx(plan.forecast().cost)
