@@ -184,5 +184,5 @@ def test_the_example_is_not_added_to_the_readers_other_plans(notebook, tmp_path)
     plan = even_cluster().replace(growth="50%", as_of="2027-01-01", **{"cluster.price": 1200})
     plan.to_toml(tmp_path / "search.toml")
     names, texts = notebook("17", "lesson", others=[str(tmp_path / "search.toml")])
-    assert names["together"].cost == pytest.approx(plan.forecast().cost)
+    assert [forecast.cost for forecast in names["together"].forecasts.values()] == pytest.approx([plan.forecast().cost])
     assert "For the example alone" in texts[0]
