@@ -81,15 +81,7 @@ class CacheTarget:
         CacheTarget
             Its `objects` and `memory` are the size of the cache.
         """
-        try:
-            trace = Trace.read(log) if isinstance(log, str | Path) else as_trace(log, "log")
-        except OSError as error:
-            raise InputError(f"the log cannot be read ({reason_of(error)}): enter the path of a file") from None
-        except _check.NoKeyField as error:
-            raise InputError(
-                f"{error.args[0]}; name the column of the keys 'key' in a header line, or "
-                "pass scalemodel.cache.Trace.read(FILE, key=FIELD) as the log"
-            ) from None
+        trace = read_log(log)
         curve = miss_ratio_curve(trace)
         ratio, is_reached, objects = _smallest_size(curve, _share(hit_ratio))
         if trace.sizes is None:
@@ -133,6 +125,19 @@ class CacheTarget:
                 "memory, and counts no gain above that."
             )
         return cls(ratio, is_reached, objects, objects * answer._analysis.object_memory, basis, curve)
+
+
+def read_log(log: Any) -> Trace:
+    """Read the `log` of a notebook. An error has a remedy that its first cell can take."""
+    try:
+        return Trace.read(log) if isinstance(log, str | Path) else as_trace(log, "log")
+    except OSError as error:
+        raise InputError(f"the log cannot be read ({reason_of(error)}): enter the path of a file") from None
+    except _check.NoKeyField as error:
+        raise InputError(
+            f"{error.args[0]}; name the column of the keys 'key' in a header line, or "
+            "pass scalemodel.cache.Trace.read(FILE, key=FIELD) as the log"
+        ) from None
 
 
 def _mean_bytes(object_bytes: float | ObjectSize | None) -> float:

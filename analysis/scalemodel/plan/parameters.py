@@ -95,7 +95,9 @@ PLAN_NUMBERS = {
         lambda bandwidth: f"{_size_text(bandwidth)}/s",
     ),
     "peak_rate": PlanNumber(
-        lambda plan: plan.workload.load.peak(), ("workload.rate",), lambda rate: f"{format_count(rate)} requests/s"
+        lambda plan: plan.workload.load.peak(),
+        ("workload.rate", "workload.history", "workload.ingest"),
+        lambda rate: f"{format_count(rate)} requests/s",
     ),
     "read_fraction": PlanNumber(lambda plan: plan.workload.read_fraction, ("workload.read_fraction",), format_share),
     "object_bytes": PlanNumber(_object_bytes, ("workload.object_bytes", "workload.data"), _size_text),
