@@ -12,7 +12,7 @@ from ...._base import check as _check
 from ....display import format_count, format_frequency
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..answer.base_result import Result
-from ..answer.figure import Figure
+from ..answer.figure import Figure, from_analysis
 from ..answer.result import DoesNotApply, question
 from ..answer.tables import TitledTable
 from .analysis import FASTER_REPAIR, LossAnalysis
@@ -48,6 +48,7 @@ class DataLoss(Result):
     best_measure = Figure[str | None]('The countermeasure that helps most, such as "a backup". None if none helps.')
     losses_per_year_with_it = Figure[float]("The expected losses per year with that measure.")
     replica_sets = Figure[int]("The number of distinct sets of nodes that hold a key's replicas.")
+    repair_seconds = from_analysis(LossAnalysis.repair_seconds)
 
     @cached_property
     def _analysis(self) -> LossAnalysis:
