@@ -95,7 +95,7 @@ def title(path):
 def test_the_cache_lesson_and_the_answer_have_the_same_minimum_inside_the_range():
     cells = code(ROOT / "notebooks" / "08_cache_sizing.ipynb")
     costs, answer = (
-        cell.outputs[-1].data["text/plain"]
+        cell.outputs[-1 if "def plot_cost" in cell.source else 2].data["text/plain"]
         for cell in cells
         if "def plot_cost" in cell.source or cell.id == "full-answer"
     )
@@ -130,7 +130,7 @@ def test_the_drawing_of_a_step_test_has_the_capacity_of_the_sample():
 def test_the_headroom_lesson_derives_the_limit_of_its_answer():
     name = "13_how_full_can_we_run_it"
     *_, by_hand, by_model = shown_text(name, "table(limits)").split()
-    assert by_hand == by_model == re.search(r"1 zone down +\S+ +(\S+)", shown_text(name, "answer.table"))[1]
+    assert by_hand == by_model == re.search(r"1 zone down +\S+ +(\S+)", shown_text(name, "show_verdict"))[1]
 
 
 def test_the_main_subjects_are_in_titles():

@@ -170,7 +170,7 @@ def test_the_stated_cache_is_the_smallest_for_the_log(notebook, tmp_path, reques
     target = 0.9 if hit_ratio == "90%" else hit_ratio
     assert lru_hit_ratio(keys, objects - 1) < target <= lru_hit_ratio(keys, objects)
     assert memory == pytest.approx(objects * (1.1 * 1000 + 120), rel=0.005)
-    assert "cell-2" not in sentences, "the verdict on the example's cluster"
+    assert "nodes" not in sentences["first-figure"], "the verdict on the example's cluster"
 
 
 def test_a_log_that_cannot_reach_the_target_states_its_best_ratio(notebook, tmp_path):

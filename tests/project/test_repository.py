@@ -326,6 +326,6 @@ def test_notebooks_of_the_package_follow_the_plan(wheel, tmp_path):
         arguments = ["notebook", "orders.toml", "07", "--to", "asked"]
         subprocess.run([sys.executable, "-c", f"{start}; {store}", *arguments], check=True, **run)
         book = json.loads((tmp_path / asked).read_text("utf-8"))
-        (cell,) = (cell for cell in book["cells"] if cell["source"] == ["answer"])
-        answers.append("".join(cell["outputs"][0]["data"]["text/markdown"]))
+        (cell,) = (cell for cell in book["cells"] if cell["source"] == ["lesson.show_verdict()"])
+        answers.append("".join(next(output["data"] for output in cell["outputs"] if "data" in output)["text/markdown"]))
     assert len(set(answers)) == 2

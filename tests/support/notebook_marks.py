@@ -17,8 +17,14 @@ def your_cluster(plan, answer):
 
 
 def headroom(plan, answer):
-    yield Mark(18_300, 40, is_on_curve=True)  # an example, and labelled as one
-    yield Mark(3, 0.7 / 1.37, is_on_curve=True)
+    limit = plan.targets.utilisation or 1
+    checks = plan.evaluate().checks.to_frame().query("target == 'utilisation' and met.notna()")
+    utilisations = checks.set_index("situation")["value"]
+    normal = plan.workload.load.peak() / answer.capacity
+    yield Mark(y=limit)
+    yield Mark(plan.workload.load.peak(), normal, is_on_curve=True)
+    if in_outage := utilisations.get("peak, 1 zone down"):
+        yield Mark(plan.design.zones, limit * min(normal / in_outage, 1), is_on_curve=True)
 
 
 MARKS = {"00": your_cluster, "13": headroom}

@@ -28,7 +28,7 @@ ROWS = {
     # Quorum latency
     "05": Row({"p50": "3 ms", "p99": "40 ms"}, OTHER_LOAD | {"targets.stale_after": "1 s"}),
     # Cache size
-    "08": Row(),
+    "08": Row({"log": [number**2 % 97 for number in range(500)]}, OTHER_LOAD | {"workload.objects": 10**9}),
     # Availability
     "10": Row({"nodes": 10, "zones": 4, "node_down": "0.2%"}, OTHER_LOAD),
     # Replication factor
