@@ -7,7 +7,6 @@ from pathlib import Path
 import nbformat
 import pytest
 from click.testing import CliRunner
-from notebook_rows import reads_a_lesson
 from paths import ROOT
 from stored.releases import unpacked
 
@@ -35,7 +34,7 @@ def read_by(path):
     """Run a notebook until it has read its plan, and return that plan."""
     parameters, opening, *_ = code(path)
     names = {}
-    if reads_a_lesson(path):
+    if "Lesson.read(" in opening:  # a saved notebook has none
         exec(parameters + "\n" + re.match(r"(?s).*?\nlesson = .*?\)\n(?![ )])", opening)[0], names)
         return names["lesson"].plan
     exec(parameters + "\n" + opening.partition("\nprint(")[0], names)
@@ -44,16 +43,11 @@ def read_by(path):
 
 
 @pytest.mark.parametrize("path", sorted({*originals(), *originals(system=True)}), ids=lambda path: path.stem)
-def test_each_file_of_the_first_cell_is_read_through_its_example(path):
-    parameters, *cells = code(path)
+def test_the_first_cell_names_no_file_that_a_lone_notebook_would_lack(path):
     names = {}
-    exec(parameters, names)
-    files = {name: value for name, value in names.items() if isinstance(value, str)}
-    assert "plan" in files or reads_a_lesson(path)
-    for name, example in files.items():
-        assert f'file_or_example({name}, "{example}")' in cells[0]
-        assert not [cell for cell in cells if f"({name}," in cell.replace(f"file_or_example({name},", "")]
-        assert Path(file_or_example(example, example)).samefile(NOTEBOOKS / example)
+    exec(code(path)[0], names)
+    assert names["plan"] is None
+    assert not [value for value in names.values() if isinstance(value, str)]
 
 
 def test_a_lesson_without_a_plan_reads_the_packaged_example():

@@ -11,13 +11,14 @@ from itertools import takewhile
 import nbformat
 import pytest
 from answer_length import MAX_WORDS_OF_DECISION
-from notebook_marks import FOLLOW_THE_READER
-from notebook_rows import reads_a_lesson
 from paths import ROOT
 
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
+PLANNERS = [path for path in NOTEBOOKS if path.name[0] not in "89"]
+"""The notebooks that take a plan."""
+
 MACHINE = re.compile(r"at 0x[0-9a-f]{6,}|/home/|/tmp/|/root/")
-PLAN_FIRST = {"00", "17"}
+PLAN_FIRST = {"00", "16", "17"}
 MAX_LINES_OF_SENTENCE = 15
 MAX_LINES_OF_OPENING = 45
 VERDICT_HEADING = "## The verdict on a whole plan"
@@ -160,35 +161,23 @@ def opens_with_its_answer_and_chart(path):
 
 @each_notebook
 def test_opens_with_a_computed_decision_of_at_most_50_words(path):
-    if reads_a_lesson(path):
+    if path in PLANNERS:
         opens_with_its_answer_and_chart(path)
         return
     opening = takewhile(lambda cell: not cell.source.startswith("## "), nbformat.read(path, 4).cells)
-    shown = [output.data for cell in opening for output in cell.get("outputs", []) if "data" in output]
-    assert len(shown) == (2 if path.name[:2] in FOLLOW_THE_READER else 1), "these add a figure for the reader's numbers"
-    for sentences in shown:
-        assert "text/markdown" in sentences
-        assert 5 <= len(sentences["text/plain"].split()) <= MAX_WORDS_OF_DECISION
+    (sentences,) = (output.data for cell in opening for output in cell.get("outputs", []) if "data" in output)
+    assert "text/markdown" in sentences
+    assert 5 <= len(sentences["text/plain"].split()) <= MAX_WORDS_OF_DECISION
 
 
-@pytest.mark.parametrize("path", [path for path in NOTEBOOKS if path.name[0] not in "89"], ids=lambda path: path.name)
+@pytest.mark.parametrize("path", PLANNERS, ids=lambda path: path.name)
 def test_the_full_answer_follows_the_lesson_unless_readers_come_for_it(path):
     cells = nbformat.read(path, 4).cells
-    if reads_a_lesson(path):
-        if path.name[:2] not in {*PLAN_FIRST, "16"}:
-            (position,) = (index for index, cell in enumerate(cells) if VERDICT_HEADING in cell.source)
-            assert "lesson.show_verdict(" in cells[position + 1].source
-            assert not [cell for cell in cells[position:] if re.search("## (How it works|The trade-off)", cell.source)]
-        assert not [cell for cell in cells if "## Your plan" in cell.source]
-        return
-    (position,) = (index for index, cell in enumerate(cells) if "## Your plan" in cell.source)
-    text = "\n".join(cell.source for cell in cells)
-    before, _, after = text.partition("## Your plan")
-    assert not re.search("## (How it works|The trade-off)", before if path.name[:2] in PLAN_FIRST else after)
-    assert re.fullmatch(
-        r"(.* if log_alone else )?answer|Answer\(evaluation.verdict\)|options",
-        cells[position + 1].source,
-    )
+    if path.name[:2] not in PLAN_FIRST:
+        (position,) = (index for index, cell in enumerate(cells) if VERDICT_HEADING in cell.source)
+        assert "lesson.show_verdict(" in cells[position + 1].source
+        assert not [cell for cell in cells[position:] if re.search("## (How it works|The trade-off)", cell.source)]
+    assert not [cell for cell in cells if "## Your plan" in cell.source]
 
 
 @each_notebook
@@ -249,7 +238,7 @@ def test_a_changed_digit_in_a_stored_output_fails(tmp_path):
     assert run.stdout.startswith(".F"), run.stdout
 
 
-@pytest.mark.parametrize("path", [path for path in NOTEBOOKS if path.name[0] not in "89"], ids=lambda path: path.name)
+@pytest.mark.parametrize("path", PLANNERS, ids=lambda path: path.name)
 def test_explains_its_answer(path):
     text = "\n".join(cell.source for cell in nbformat.read(path, 4).cells if cell.cell_type == "markdown")
     headings = re.findall(r"^## (How it works|The trade-off|Things to try|Limits|Sources)", text, re.MULTILINE)
@@ -258,7 +247,7 @@ def test_explains_its_answer(path):
         assert path.with_name(linked).is_file(), linked
 
 
-@pytest.mark.parametrize("path", [path for path in NOTEBOOKS if path.name[0] not in "89"], ids=lambda path: path.name)
+@pytest.mark.parametrize("path", PLANNERS, ids=lambda path: path.name)
 def test_the_model_is_in_view(path):
     """Sphinx reads the tag, and JupyterLab the metadata."""
     visible_sources = []
@@ -321,19 +310,17 @@ def test_sliders_and_axes_leave_no_placeholder(path):
     assert not [data for data in shown if not data or re.match("<Axes|.*slider", data["text/plain"])]
 
 
-@each_notebook
+@pytest.mark.parametrize("path", PLANNERS, ids=lambda path: path.name)
 def test_the_text_after_a_lesson_does_not_call_its_plan_yours(path):
     """The lesson may describe an example. Advice to the reader comes at the end."""
     cells = [cell for cell in nbformat.read(path, 4).cells if "Lesson.read(" not in cell.source]
     text = "\n".join(cell.source for cell in cells)
-    text = text if reads_a_lesson(path) else text.partition("Lesson.of(")[2]
     explanation = re.split(r"^## (?:Conclusion|Things to try)", text, flags=re.MULTILINE)[0]
     explanation = explanation.removeprefix(title(path))  # the reader's question
-    explanation = explanation.replace("## Your plan", "")  # the heading of the reader's own answer
     assert not re.findall(r"[Yy]our (?:plan|cluster|nodes|store|workload)\b(?! has no spare)", explanation)
 
 
-@pytest.mark.parametrize("path", [path for path in NOTEBOOKS if path.name[0] not in "89"], ids=lambda path: path.name)
+@pytest.mark.parametrize("path", PLANNERS, ids=lambda path: path.name)
 def test_the_example_answers_the_question_of_its_notebook(path):
     """A general fix for missed targets would hide the lesson."""
     shown = "".join(output.get("data", {}).get("text/markdown", "") for output in outputs(path))

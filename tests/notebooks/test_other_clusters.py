@@ -17,14 +17,13 @@ import nbformat
 import numpy as np
 import pytest
 from notebook_marks import FOLLOW_THE_READER, MARKS, Mark
-from notebook_rows import reads_a_lesson
 from paths import ROOT, TEST_PLANS
 
 from scalemodel import charts
 from scalemodel._sweeps.pickled import OfOneRelease
 from scalemodel.display import Answer
 from scalemodel.plan import read_plan
-from scalemodel.plan.questions import QUESTIONS, Result
+from scalemodel.plan.questions import QUESTIONS
 
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 PLANNERS = [path for path in NOTEBOOKS if path.name[0] not in "89"]
@@ -34,8 +33,6 @@ UNKNOWN = re.compile(r"\b(nan|inf|None)\b")
 PLANS = sorted((TEST_PLANS / "questions").glob("*.toml"))
 OTHER_STORES = sorted((TEST_PLANS / "notebooks").glob("*.toml"))
 SYSTEMS = sorted((ROOT / "data" / "systems").glob("*.toml"))
-EXAMPLES_RUN = set()
-"""Notebooks that have run to their end with their example, which is the same for every plan."""
 
 FIXED_CELLS = {}
 """The names and the marks of each cell on fixed numbers that has passed. It need not run again for another plan."""
@@ -51,8 +48,7 @@ def notebook_cases():
         first, *others = SYSTEMS if "whole_system" in path.name else PLANS + OTHER_STORES
         other = others[number % len(others)]  # nbval runs a plan like the first
         yield pytest.param(path, other, False, id=f"{path.stem}-{other.stem}", marks=pytest.mark.slow)
-        if reads_a_lesson(path):
-            yield pytest.param(path, None, True, id=f"{path.stem}-example-sliders", marks=pytest.mark.weekly)
+        yield pytest.param(path, None, True, id=f"{path.stem}-example-sliders", marks=pytest.mark.weekly)
         for plan in (first, *others):
             yield pytest.param(path, plan, True, id=f"{path.stem}-{plan.stem}-sliders", marks=pytest.mark.weekly)
 
@@ -161,8 +157,7 @@ def test_answers_for_any_plan(path, plan, moves_sliders, marks, slider_moves, mo
     if plan and plan.stem == "three_regions" and path.name[:2] in MANY_SEARCHES:
         plan = scaled_down(plan, tmp_path)
     monkeypatch.chdir(path.parent)
-    check = follows_its_lesson if reads_a_lesson(path) else answers_before_its_lesson
-    check(path, plan, moves_sliders, marks)
+    follows_its_lesson(path, plan, moves_sliders, marks)
     with mpl.rc_context({"backend": "agg"}):
         for draw, values in slider_moves if moves_sliders else ():
             assert not UNKNOWN.search(repr(draw(**values) or ""))
@@ -170,7 +165,7 @@ def test_answers_for_any_plan(path, plan, moves_sliders, marks, slider_moves, mo
 
 
 def follows_its_lesson(path, plan, moves_sliders, marks):
-    """Run a notebook that reads a `Lesson`. It answers for the reader, and never calls an example the reader's."""
+    """Run a notebook. It answers for the reader, and never calls an example the reader's."""
     names = {}
     first, *cells = code(path)
     run(first.source, names)
@@ -205,66 +200,6 @@ def follows_its_lesson(path, plan, moves_sliders, marks):
     assert not untaught_names(cells, names)
 
 
-def answers_before_its_lesson(path, plan, moves_sliders, marks):
-    """Run a notebook that asks its plan, and then chooses an example with `Lesson.of`."""
-    names = {}
-    first, *cells = code(path)
-    run(first.source, names)
-    assert "plan" in names
-    names["plan"] = str(plan)
-    with mpl.rc_context({"backend": "agg", "figure.max_open_warning": 0}):
-        opening = run(cells[0].source, names)
-        answer = names["answer"] if isinstance(names.get("answer"), Result) else opening
-        said = answer.text if isinstance(answer, Answer) else "\n".join([answer.decision, *answer.reasons])
-        assert not UNKNOWN.search(said), said
-        question = next((each for each in QUESTIONS.values() if each.notebook == path.stem), None)
-        if question and (plan in (PLANS[0], SYSTEMS[0]) or not moves_sliders):  # the cell passes on its parameters
-            options = {option: names[option] for option in question.options}
-            assert answer.to_dict() == read_plan(plan)._ask(question.name, **options).to_dict()
-        lesson = None
-        subject = names.get("cluster") or read_plan(plan), answer
-        fixed_sources = set(cells_on_fixed_numbers(cells))
-        for cell in cells[1:]:
-            if cell.source in fixed_sources:
-                run_fixed_cell((path, cell.id, moves_sliders), cell.source, names, marks)
-                continue
-            shown = run(cell.source, names)
-            if "Lesson.of(" in cell.source:
-                if names["lesson"] is lesson:
-                    continue
-                lesson = names["lesson"]
-                subject = lesson.plan, lesson.answer
-                assert shown is lesson or not lesson.is_example
-                assert lesson.is_example or lesson.answer is answer
-                assert lesson.answer.applies
-                assert ("describes an example instead" in repr(lesson)) == lesson.is_example
-                if lesson.is_example and (path, moves_sliders) in EXAMPLES_RUN:
-                    return
-                continue
-            if isinstance(shown, Answer):
-                assert not UNKNOWN.search(shown.text), shown.text
-            assert not UNKNOWN.search(" ".join(getattr(shown, "reasons", ()))), shown
-            figures = list(map(plt.figure, plt.get_fignums()))
-            if lesson is None:
-                uses_answer = shown is not answer and re.search(r"\b(answer|cluster)\b(?!=)", cell.source)
-                assert getattr(answer, "applies", True) or not uses_answer, (
-                    "a cell follows `does not apply` without a lesson"
-                )
-            elif lesson.is_example and shown is not answer:
-                speaks_of_the_example(shown, figures)
-            for figure in figures:
-                drawn_in_full(figure)
-            plt.close("all")
-    if path.name[:2] in FOLLOW_THE_READER:
-        assert len(marks) >= 3
-        marked_as_expected(marks, [Mark(x, y) for _, x, y in marks])
-    else:
-        marked_as_expected(marks, list(MARKS[path.name[:2]](*subject)) if path.name[:2] in MARKS else [])
-    assert not untaught_names(cells, names)
-    if lesson and lesson.is_example:
-        EXAMPLES_RUN.add((path, moves_sliders))
-
-
 def untaught_names(cells, names):
     """Return the attributes of plans and their results that the cells use, and that completion does not show."""
     nodes = [node for cell in cells for node in ast.walk(ast.parse(cell.source))]
@@ -275,15 +210,6 @@ def untaught_names(cells, names):
         for name, attribute in uses
         if isinstance(names.get(name), OfOneRelease) and attribute.startswith("_")
     ]
-
-
-def speaks_of_the_example(shown, figures):
-    """Each computed sentence says that it describes an example, and no table or chart calls the example yours."""
-    texts = [text for figure in figures for text in texts_of(figure)]
-    if isinstance(shown, Answer):
-        assert re.search("example|benchmarked", shown.text, re.IGNORECASE), shown.text
-    texts.append(repr(shown).replace("not your plan", ""))
-    assert not [text for text in texts if re.search(r"\byour\b", text, re.IGNORECASE)]
 
 
 def marked_as_expected(marks, expected):

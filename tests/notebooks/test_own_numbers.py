@@ -9,7 +9,7 @@ import matplotlib as mpl
 import matplotlib.pyplot as plt
 import numpy as np
 import pytest
-from notebook_rows import ROWS, reads_a_lesson
+from notebook_rows import ROWS
 from notebooks.test_other_clusters import UNKNOWN, code, drawn_in_full, run, run_for_text, texts_of
 from paths import ROOT, TEST_PLANS
 
@@ -90,7 +90,6 @@ def outputs_of(number, parameters):
 
 @pytest.mark.parametrize("number", [number for number, row in ROWS.items() if row.typed])
 def test_typed_numbers_get_no_figure_from_the_load_or_the_targets_of_the_example(number, monkeypatch):
-    assert reads_a_lesson(path_of(number))
     row = ROWS[number]
     before = outputs_of(number, row.typed)
     monkeypatch.setattr(

@@ -2,8 +2,6 @@
 
 from typing import Any, NamedTuple
 
-import nbformat
-
 
 class Row(NamedTuple):
     """`typed` has numbers for the first cell that change the example plan. No output may then follow its other keys.
@@ -34,8 +32,3 @@ ROWS = {
     # Replication factor
     "18": Row({"nodes": 9, "zones": 3, "node_down": "0.2%"}, OTHER_LOAD),
 }
-
-
-def reads_a_lesson(path):
-    """Return whether a notebook takes its numbers from `Lesson.read`."""
-    return any("Lesson.read(" in cell.source for cell in nbformat.read(path, 4).cells if cell.cell_type == "code")

@@ -88,7 +88,7 @@ def test_each_notebook_calls_its_question_with_its_options(name):
         if cell["cell_type"] == "code"
     ]
     assert re.findall(r"^(\w+) = ", cells[0], re.MULTILINE) == ["plan", *OWN_NUMBERS.get(name, ()), *question.options]
-    assert f".{question.method}(" in cells[1] or ("Lesson.read(" in cells[1] and f'"{name}"' in cells[1])
+    assert re.search(rf'Lesson\.read\(\s*plan,\s*"[^"]*",\s*"{name}"', cells[1])
 
 
 def test_help_names_every_question():
