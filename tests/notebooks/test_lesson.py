@@ -27,6 +27,18 @@ def test_zones_that_shrink_to_the_nodes_are_not_those_of_the_plan():
     assert lesson.sources == "From the first cell: nodes 2, zones 2."
 
 
+@pytest.mark.parametrize("shares", [{"a": "20%"}, {"a": "1%", "b": "20%"}])
+def test_the_popularity_has_the_named_keys(shares):
+    lesson = Lesson.read(CASSANDRA, "news.toml", None, {"workload.hot_keys": shares}, uses=["popularity"])
+    assert lesson.sources.endswith("(20% for the hottest).")
+    assert lesson.numbers.popularity.head(len(shares)) == pytest.approx(0.19 + 0.01 * len(shares))
+
+
+def test_an_uptime_without_a_unit_is_not_taken_for_a_downtime():
+    with pytest.raises(InputError, match=r'^node_down .*"99\.9%" for uptime'):
+        Lesson.read(None, "baskets.toml", None, node_down=0.999)
+
+
 def test_a_service_without_nodes_takes_those_of_the_example():
     assert Lesson.read(DYNAMODB, "news.toml", "load-balance", nodes=None).sources == "From the example: nodes 24."
 
@@ -83,6 +95,8 @@ def test_only_the_unchanged_example_has_a_verdict(nodes, has_verdict, capsys):
         ("baskets.toml", "availability", "node_down", "99.9%", 0.001),
         ("baskets.toml", "availability", "node_down", 99.9, 0.001),
         ("baskets.toml", "availability", "node_down", 0.002, 0.002),
+        ("baskets.toml", "availability", "node_down", 0.1, 0.1),
+        ("baskets.toml", "availability", "node_down", 0.5, 0.5),
     ],
 )
 def test_a_value_is_read_as_in_a_plan(example, question, name, typed, number):

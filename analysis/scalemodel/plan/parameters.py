@@ -8,7 +8,9 @@ from .._base import check as _check
 from .._base.mapping import without_none
 from ..display import format_bytes, format_count, format_share, format_time
 from ..errors import InputError
+from ..workload import Popularity
 from .base_plan import BasePlan
+from .cluster_model.state.footprint import Footprint
 from .cluster_model.state.uncertain_defaults import POPULARITY_KEYS
 from .file.tables.amounts import KEY_AMOUNTS
 from .file.tables.observed import MEASUREMENTS
@@ -57,6 +59,10 @@ def _size_text(size: float) -> str:
     return format_bytes(size, decimal=True)
 
 
+def _popularity_text(keys: Popularity) -> str:
+    return f"of {format_count(keys.n)} keys ({format_share(keys.groups().probabilities.max())} for the hottest)"
+
+
 def _failures(plan: Plan) -> Any:
     if plan.design.risks.failures is None:
         raise InputError("the downtime of a node is unknown: set risks.down in the plan")
@@ -102,9 +108,7 @@ PLAN_NUMBERS = {
     "read_fraction": PlanNumber(lambda plan: plan.workload.read_fraction, ("workload.read_fraction",), format_share),
     "object_bytes": PlanNumber(_object_bytes, ("workload.object_bytes", "workload.data"), _size_text),
     "popularity": PlanNumber(
-        lambda plan: plan.workload.popularity,
-        POPULARITY_KEYS,
-        lambda keys: f"of {format_count(keys.n)} keys ({format_share(float(keys.pmf(0)))} for the hottest)",
+        lambda plan: Footprint(plan.design, plan.workload).popularity, POPULARITY_KEYS, _popularity_text
     ),
 }
 
@@ -213,9 +217,12 @@ def _sizes(plan: Plan, nodes: int) -> dict[str, Any]:
 
 
 def _downtime(node_down: float | str | None) -> float | None:
-    """Return the share of the time for which a node is down. As in a plan, "99.9%" is an uptime."""
-    if node_down is None:
-        return None
+    """Return the share of the time for which a node is down. As in a plan, "99.9%" is an uptime.
+
+    A float is a share, as a time is in seconds. Above a half, it may be an uptime, and needs its unit.
+    """
+    if node_down is None or (isinstance(node_down, float) and 0 <= node_down <= 0.5):
+        return node_down
     amount = KEY_AMOUNTS["risks.down.*"]
     share = read_parameter("node_down", amount.typed(node_down, "node_down"), SHARE)
     return float(share if share < 0.5 else 1 - as_decimal(share))
