@@ -70,6 +70,27 @@ def test_availability_and_replication_factor_open_with_the_same_downtimes():
     assert "**53.3 min** per year with 5 replicas in 3 zones" in first
 
 
+def test_the_downtime_of_some_key_is_for_the_typed_nodes_in_unequal_zones():
+    _, texts, charts = run_notebook("10", nodes=10)
+    assert 10 in charts["Some key is down far more often than one key"].lines[0].get_xdata()
+    assert re.search(r"^ *10 +some key, 16 tokens", "\n".join(texts), re.MULTILINE)
+
+
+def test_the_ring_has_the_hottest_named_key_wherever_the_plan_lists_it(tmp_path):
+    workload = WORKLOAD | {"hot_keys": {"warm": "1%", "hot": "20%"}}
+    plan = saved(tmp_path, system="cassandra", workload=workload, cluster={"nodes": 12, "zones": 3, "capacity": 9000})
+    names, texts, _ = run_notebook("01", plan=plan)
+    assert "hottest key at 20.0%" in "".join(texts)
+    assert names["imbalance_of"](names["keys"]) == pytest.approx(12 * (0.2 / 3 + 0.8 / 12), rel=0.03)
+
+
+def test_only_the_verdict_on_replicas_has_prices():
+    _, texts, charts = run_notebook("18")
+    ax = charts["Cost and downtime by replication factor"]
+    assert ax.collections[0].get_offsets()[0, 0] == 1
+    assert ["$" in text for text in texts] == [False] * (len(texts) - 1) + [True]
+
+
 def test_four_replicas_in_three_zones_have_one_downtime_and_a_label_of_their_own():
     _, texts, charts = run_notebook("18", nodes=9, zones=3, node_down="0.2%")
     node, zone = 0.002, 0.0001
