@@ -165,6 +165,12 @@ def test_the_timeouts_surround_that_of_the_plan_and_reach_beyond_its_pauses():
     assert timers.index.max() >= 50
 
 
+def test_no_restarts_and_no_pauses_give_a_sentence_in_place_of_an_empty_chart():
+    names, _ = run_notebook("11", restarts=0, pauses=0)
+    assert "no timeout causes even a millisecond" in names["plot_timeouts"]().text
+    assert not plt.get_fignums()
+
+
 @pytest.mark.parametrize("plan", [None, TEST_PLANS / "notebooks" / "postgresql.toml"], ids=["example", "postgresql"])
 def test_the_lesson_on_data_loss_has_the_losses_of_its_answer(plan):
     names, _ = run_notebook("12", plan=plan, mistakes=0, outages=2)
@@ -185,7 +191,13 @@ def test_the_spike_is_that_of_the_first_cell():
 def test_the_rate_of_a_stream_is_no_default_and_a_harmless_spike_says_so():
     _, text = run_notebook("13", plan=TEST_PLANS / "notebooks" / "kafka.toml")
     assert "From your plan: peak rate 120k requests/s" in text
-    assert "The spike reaches 360k and leaves no backlog" in text
+    assert "The spike reaches 360k and leaves no backlog. In a made-up spike" in text
+
+
+def test_a_store_that_splits_its_partitions_has_no_fixed_spare_capacity():
+    _, text = run_notebook("13", plan=TEST_PLANS / "questions" / "dynamodb.toml")
+    assert "The provider splits them as the load grows" in text
+    assert "more requests/s" not in text
 
 
 def test_a_hosted_store_gets_its_own_answer_and_a_lesson_on_the_example():
