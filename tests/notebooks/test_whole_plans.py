@@ -118,12 +118,31 @@ def test_the_margins_of_an_even_cluster_are_those_of_the_formula(notebook):
     assert nodes.to_dict() == {"all nodes up": 18, "1 zone down": 21}  # 16.7 and 20, in three equal zones
 
 
-@pytest.mark.parametrize(
-    ("number", "path", "other"), [("00", SHOP, "16"), ("16", TEST_PLANS / "questions" / "etcd.toml", "00")]
-)
-def test_the_other_kind_of_plan_is_pointed_to_its_notebook(notebook, number, path, other):
-    with pytest.raises(InputError, match=f"open notebook {other}"):
-        notebook(number, "lesson", read_plan(path))
+def test_a_margin_is_counted_in_nodes_if_only_these_change(notebook):
+    _, texts = notebook("00", "the end", even_cluster())
+    assert "takes your plan from 18 to **21 nodes**" in texts[-1]
+
+
+def test_a_system_is_pointed_to_its_notebook(notebook):
+    with pytest.raises(InputError, match="open notebook 16"):
+        notebook("00", "lesson", read_plan(SHOP))
+
+
+def test_one_cluster_gets_its_verdict_and_the_lesson_on_the_example_system(notebook):
+    plan = even_cluster()
+    names, texts = notebook("16", "the end", plan)
+    assert "open notebook 00" in texts[0]
+    assert f"For your plan: {plan.evaluate().verdict}" in " ".join(texts[0].split())
+    assert names["busiest"] == "reviews"
+
+
+def test_a_system_whose_requests_fail_has_no_empty_table_of_latencies(notebook):
+    plan = Plan.of(
+        requests={"GET /item": {"rate": 2000, "service": "api"}},
+        services={"api": {"nodes": 3, "capacity": 500, "latency": "4 ms"}},
+    )
+    _, texts = notebook("16", "the end", plan)
+    assert texts[-1].startswith("There is no chart, because the requests fail")
 
 
 def test_the_retry_curves_have_the_clients_the_load_and_the_outage_of_the_plan(notebook):
@@ -178,6 +197,19 @@ def test_the_median_of_the_lesson_runs_out_with_the_plan(notebook, growth):
     names, _ = notebook("17", "months_until", even_cluster().replace(growth=growth), months=24)
     assert names["limit"] == pytest.approx(24_000, rel=0.01)
     assert names["months_until"](0.5) == pytest.approx(12, abs=1)
+
+
+def test_a_distant_limit_is_still_that_of_the_plan(notebook):
+    names, texts = notebook("17", "the end", even_cluster().replace(rate=500, growth="50%"))
+    assert names["limit"] == pytest.approx(24_000, rel=0.01)
+    assert "Made up for this chart: range of growth, lead time." in texts[-1]
+
+
+def test_a_plan_above_its_limit_is_told_which_numbers_are_made_up(notebook):
+    plan = even_cluster().replace(rate=15_000, growth="50%", **{"targets.lead_time": "3 months"})
+    _, texts = notebook("17", "the end", plan)
+    assert "That is above its limit of 24k, so the charts use a made-up" in " ".join(" ".join(texts).split())
+    assert "Made up for this chart: limit, range of growth." in texts[-1]
 
 
 def test_the_example_is_not_added_to_the_readers_other_plans(notebook, tmp_path):
