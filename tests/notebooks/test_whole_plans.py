@@ -149,7 +149,7 @@ def test_the_retry_curves_have_the_clients_the_load_and_the_outage_of_the_plan(n
     plan = even_cluster(clients={"timeout": "200 ms", "attempts": 5})
     names, _ = notebook("14", "recovery_times", plan, outage="30 s")
     policies = names["policies"](names["own_attempts"])
-    assert {policy.timeout for policy in policies.values()} == {0.2}
+    assert [policy.timeout for policy in policies.values()] == pytest.approx([0.2] * 4)
     assert names["own_load"] == pytest.approx(50 / 120, rel=0.01)
     assert math.isinf(names["recovery_times"](policies["5 attempts"], 30)[0.3])
     seconds = names["recovery_times"](policies["no retries"], names["planned"].stall)
