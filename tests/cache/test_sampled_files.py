@@ -227,3 +227,9 @@ def test_one_file_with_only_the_commands_of_a_cache_does_not_end_the_sampling(tm
 def test_sets_without_reads_are_sampled(tmp_path):
     write_parts(tmp_path, [REQUESTS.assign(op="set")], "parquet")
     assert read_lru_curve(tmp_path, rate=0.5).method == "shards"
+
+
+def test_one_set_in_a_log_of_http_does_not_end_the_sampling(tmp_path):
+    log = REQUESTS.assign(op=["SET", *np.resize(["GET", "GET", "POST"], len(REQUESTS) - 1)])
+    write_parts(tmp_path, [log], "parquet")
+    assert read_lru_curve(tmp_path, rate=0.5).method == "shards"
