@@ -96,6 +96,20 @@ def test_an_all_clear_without_a_peak_covers_the_months_of_the_forecast(rate, mon
     assert plan.forecast(months=months).decision.startswith("An order may be" if needs_order else "No order is")
 
 
+def growing_plan(rate, **workload):
+    workload |= {"rate": rate, "growth": 0.6, "as_of": "2026-12-01", "objects": 10**6, "alpha": 0}
+    return Plan.of(workload=workload, targets={"utilisation": 0.7}, **CLUSTER)
+
+
+def test_a_headline_states_the_doubt_about_the_peak_once():
+    assert growing_plan(700).forecast().decision.count("peak") == 1
+
+
+def test_the_order_of_another_plan_does_not_hide_that_one_may_be_needed():
+    plans = [growing_plan(500), growing_plan(1_200, peak=1)]
+    assert "An order may be needed (state workload.peak)" in " ".join(str(scalemodel.forecast(plans)).split())
+
+
 def test_a_peak_beside_a_history_is_pointed_to_burst():
     with pytest.raises(InputError, match=r"history = \{ file = \.\.\., burst"):
         plan_of(steady(92), peak=2)

@@ -135,6 +135,8 @@ def _gaps(analysis: PortfolioAnalysis, member: PlanForecast) -> Iterator[str]:
         yield f"The pass is not confirmed ({state_clause(verdict.unconfirmed)})."
     elif (risk := member.forecast._risk_of_missed_target) is not None:
         yield f"{shortfall_clause(risk)}."
+    elif open_facts := member.forecast._analysis.open_facts:
+        yield f"An order may be needed ({state_clause(open_facts)})."
     if (start := member.plan._timeline.start) is not None and (analysis.start - start).days > MAX_AGE_DAYS:
         yield f"The load is that of {start}, long before the latest plan's. Update it."
 
