@@ -27,6 +27,12 @@ def two_regions(reads, writes, replicas=(3, 3)):
     )
 
 
+def test_replicas_in_other_regions_are_not_said_to_have_no_quorum():
+    answer = two_regions("QUORUM", "QUORUM", replicas=(1, 2)).quorum_systems()
+    assert not answer.applies
+    assert says(answer.why, snapshot("within the first region"))
+
+
 def test_majority_throughput_matches_a_hand_calculation():
     """A read works on 2 of 3 nodes, a write on all: 0.7 * 2 + 0.3 * 3 operations, of 600,000."""
     answer = plan().quorum_systems()

@@ -325,6 +325,8 @@ def quorum_systems(plan: ClusterDescription, older: float) -> Result:
             if replicas == 1
             else "two replicas have no quorum that tolerates a failure"
         )
+        if replicas < design.replicas:
+            reason = "quorums are compared within the first region, which has fewer than three replicas"
         return DoesNotApply(plan, reason, instead="replicas-and-zones")
     answer = QuorumChoice(plan, older)
     if design.cache is not None and not any(answer._analysis.node_requests):
