@@ -1,6 +1,7 @@
 """Pools, poolers and connection limits in a whole system."""
 
 import math
+import tomllib
 from dataclasses import replace
 
 import pytest
@@ -228,6 +229,69 @@ def test_an_observed_latency_does_not_slow_down_again(tmp_path):
         )
 
     assert share(3) == pytest.approx(share(1), rel=0.02)
+
+
+OBSERVED_STORE = """
+system = "postgresql"
+workload = { rate = 800, read_fraction = 1 }
+cluster.nodes = 1
+observed = { nodes = 1, rate = 800, cpu = "80%", read_p99 = "39 ms" }
+"""
+"""The default p99 is 3.25 times the mean, which is thus 12 ms. Contention triples it at 80%: four workers of 4 ms."""
+
+
+def observed_store(tmp_path, store=OBSERVED_STORE, **callers):
+    path = tmp_path / "db.toml"
+    path.write_text(store, "utf-8")
+    return eight_cores(**callers).replace(**{"stores.db": str(path)})
+
+
+def wait_at(rate):
+    """Return the mean wait of that store. The default latency has a squared coefficient of variation of 0.4."""
+    return 0.004 * (1 + 0.4) / 2 * erlang_wait(4, rate / 1_000)
+
+
+@pytest.mark.parametrize("pool", [10, 12, 16, 80])
+def test_at_the_observed_load_a_pool_is_as_full_as_for_the_store_alone(tmp_path, pool):
+    share = SystemState(observed_store(tmp_path, app=({"rate": 800}, pool)).system).pool("app")
+    alone = Plan.of(**tomllib.loads(OBSERVED_STORE), clients={"processes": 1, "pool": pool}).evaluate()
+    assert share == pytest.approx(800 * 0.012 / pool, rel=0.01)
+    assert share == pytest.approx(shares(alone)["cluster", "pool"], rel=1e-3)
+
+
+def test_each_pool_before_an_observed_store_follows_the_observed_latency(tmp_path):
+    state = SystemState(observed_store(tmp_path, app=({"rate": 600}, 40), cron=({"rate": 200}, 3)).system)
+    assert (state.pool("app"), state.pool("cron")) == pytest.approx((600 * 0.012 / 40, 200 * 0.012 / 3), rel=0.01)
+
+
+@pytest.mark.parametrize("rate", [400, 700, 900])
+def test_another_load_adds_the_change_of_the_wait_to_an_observed_latency(tmp_path, rate):
+    state = SystemState(observed_store(tmp_path, app=({"rate": rate}, 80)).system)
+    assert state.pool("app") == pytest.approx(rate * (0.012 + wait_at(rate) - wait_at(800)) / 80, rel=0.01)
+
+
+@pytest.mark.slow
+def test_users_hold_the_connections_of_an_observed_store_until_the_response_at_most(tmp_path):
+    def seconds_held(rate):
+        plan = observed_store(tmp_path, app=({"users": 10 * rate, "think_time": "10 s"}, 80))
+        return SystemState(plan.system).pool("app") * 80 / rate
+
+    assert seconds_held(400) == pytest.approx(0.004 * (1 + 0.5 * 0.4 / 0.6), rel=0.03)
+    assert 0.9 * 0.012 < seconds_held(800) < 0.012
+    assert 0.012 + wait_at(900) - wait_at(800) < seconds_held(900) < 0.004 * (1 + 0.5 * 0.9 / 0.1)
+
+
+def test_a_connection_to_an_observed_store_is_held_at_least_for_the_work(tmp_path):
+    """Without contention, the observed p99 gives the latency of an idle store, which includes no wait."""
+    store = OBSERVED_STORE + "latency.contention = 0"
+    system = observed_store(tmp_path, store, app=({"rate": 100}, 80)).system
+    assert SystemState(system).pool("app") == pytest.approx(100 * system.parts["db"].latency.mean() / 80, rel=0.01)
+
+
+def test_the_latency_that_a_call_states_includes_no_observed_wait(tmp_path):
+    plan = observed_store(tmp_path, app=({"rate": 400}, 80))
+    state = SystemState(plan.replace(**{"requests.app.calls": [{"to": "db", "latency": "20 ms"}]}).system)
+    assert state.pool("app") == pytest.approx(400 * (0.02 + wait_at(400)) / 80, rel=0.01)
 
 
 @pytest.mark.slow

@@ -28,6 +28,8 @@ class CallFlow(NamedTuple):
     """The round trip from that component to the callee's region."""
     region: int = 0
     """The region of a store with its own rules that receives the calls."""
+    has_own_latency: bool = False
+    """Whether the calls state their latency."""
 
 
 def flows_to(part: Part, calls: Arrivals, lost: tuple[Level, ...] = ()) -> list[CallFlow]:
@@ -43,6 +45,7 @@ def flows_to(part: Part, calls: Arrivals, lost: tuple[Level, ...] = ()) -> list[
             call.caller,
             call._trip,
             call._region,
+            has_own_latency=call.latency is not None,
         )
         for call, rate in calls.by_call.items()
     ]

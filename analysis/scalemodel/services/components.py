@@ -216,8 +216,17 @@ class ClusterRules(Rules, Protocol):
     def idle_latencies(self, lost: tuple[Level, ...]) -> tuple[Latency, Latency]:
         """Return the latency of a read and of a write without queueing."""
 
-    def slowdowns(self, reads: float, writes: float, lost: tuple[Level, ...]) -> tuple[float, float]:
-        """Return the mean seconds that a load adds to the `idle_latencies`, beyond any wait for a worker."""
+    @property
+    def observed_utilisation(self) -> float:
+        """The utilisation at which the `idle_latencies` were observed; 0 if they are those of an idle store."""
+
+    def slowdowns(
+        self, reads: float, writes: float, lost: tuple[Level, ...], observed_wait: float = 0.0
+    ) -> tuple[float, float]:
+        """Return the mean seconds that a load adds to the `idle_latencies`, beyond any wait for a worker.
+
+        They are negative if these latencies already include such a wait, the `observed_wait`.
+        """
 
     def any_key_down(self, keys: int, write: bool) -> float:
         """Return the probability that a read or write of any of some keys fails. What they share counts once."""

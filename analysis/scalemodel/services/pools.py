@@ -3,6 +3,7 @@
 A call holds its connection for the idle latency of the store, and for its wait for a worker. The pools themselves limit
 that wait: no more calls are ahead than there are connections. So a connection per worker can use the whole capacity.
 A store's contention describes the same wait for callers whom nothing limits, so only what no queue explains counts.
+An observed latency includes the wait at the observed load, so only the change of that wait is added to it.
 """
 
 import math
@@ -10,6 +11,7 @@ from collections import defaultdict
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from .._base.special import root
 from ..latency import Constant, Exponential, Latency
 from ..stores.connection_limits import Pools
 from .burstiness import scv_of, service_scv
@@ -66,41 +68,67 @@ class PoolLoad(NamedTuple):
 
 
 def pool_loads(
-    system: System, arrivals: Mapping[str, Arrivals], nodes: Mapping[str, int], lost: tuple[Level, ...]
+    system: System,
+    arrivals: Mapping[str, Arrivals],
+    nodes: Mapping[str, int],
+    lost: tuple[Level, ...],
+    observed_waits: Mapping[PoolName, float] | None = None,
 ) -> dict[PoolName, PoolLoad]:
-    """Return the load of each pool and pooler that receives calls, if no call waited for a worker."""
+    """Return the load of each pool and pooler that receives calls, if no call waited for a worker.
+
+    An observed latency includes such a wait, unless that is given in `observed_waits`.
+    """
     loads: dict[PoolName, PoolLoad] = {}
     for store in system.parts.values() if system.has_pools else ():
         callers = [part for part in system.parts.values() if store.name in part.pools]
         if not callers and store.server.pooler is None:
             continue
-        flows = _slowed_flows(store, arrivals[store.name], lost)
-        groups = [
-            (
-                caller.name,
-                Pools(nodes[caller.name], caller.pools[store.name]),
-                [_from_its_region(flow, store, lost) for flow in flows if flow.caller == caller.name],
-            )
-            for caller in callers
-        ]
+        flows = flows_to(store, arrivals[store.name], lost)
+        groups = [(caller.name, Pools(nodes[caller.name], caller.pools[store.name])) for caller in callers]
         if store.server.pooler is not None:
-            groups.append((store.name, store.server.pooler, flows))
-        for owner, pools, own_flows in groups:
+            groups.append((store.name, store.server.pooler))
+        for owner, pools in groups:
+            wait = (observed_waits or {}).get((owner, store.name), 0.0)
+            own_flows = [
+                _slowed(flow, store, arrivals[store.name], lost, wait)
+                for flow in flows
+                if owner in (store.name, flow.caller)
+            ]
+            if owner != store.name:
+                own_flows = [_from_its_region(flow, store, lost) for flow in own_flows]
             if own_flows and pools.processes and nodes[store.name]:
                 loads[owner, store.name] = _pool_load(owner, store, pools, own_flows, nodes[store.name], lost)
     return loads
 
 
-def _slowed_flows(store: Part, calls: Arrivals, lost: tuple[Level, ...]) -> list[CallFlow]:
-    """Return the calls to a store with their latencies at its load, without their wait for a worker."""
-    flows = flows_to(store, calls, lost)
+def _observed_wait(load: PoolLoad, loads: Mapping[PoolName, PoolLoad], store: Part, calls: Arrivals) -> float:
+    """Return the part of an observed latency for which the calls of a pool waited for a worker.
+
+    The rest of that latency limits the calls that can be ahead, so the wait is the root of an equation.
+    """
+    queue = calls.workers
+    utilisation = store.rules.observed_utilisation if isinstance(store.rules, ClusterRules) else 0.0
+    if not utilisation or queue is None or not load.rate:
+        return 0.0
+    load_factor = utilisation * queue.nodes * queue.node_rate / calls.rate
+
+    def excess(wait: float) -> float:
+        rest = load._replace(busy=load.busy - load.rate * wait)
+        return _wait_for_worker(rest, loads, store, calls, queue.nodes, load_factor) - wait
+
+    whole_latency = load.busy / load.rate
+    return whole_latency if excess(whole_latency) >= 0 else root(excess, 0.0, whole_latency, 1e-9, 1e-6)
+
+
+def _slowed(flow: CallFlow, store: Part, calls: Arrivals, lost: tuple[Level, ...], observed_wait: float) -> CallFlow:
+    """Return some calls to a store with their latency at its load, without their wait for a worker."""
     if not isinstance(store.rules, ClusterRules):
-        return flows
-    added = store.rules.slowdowns(calls.rate - calls.writes, calls.writes, lost)
-    return [
-        flow._replace(latency=flow.latency + Constant(added[flow.write])) if added[flow.write] else flow
-        for flow in flows
-    ]
+        return flow
+    included_wait = 0.0 if flow.has_own_latency else observed_wait
+    seconds = store.rules.slowdowns(calls.rate - calls.writes, calls.writes, lost, included_wait)[flow.write]
+    if seconds < 0:
+        return flow._replace(latency=flow.latency * (1 + seconds / flow.latency.mean()))
+    return flow._replace(latency=flow.latency + Constant(seconds)) if seconds else flow
 
 
 def _from_its_region(flow: CallFlow, store: Part, lost: tuple[Level, ...]) -> CallFlow:
@@ -131,6 +159,12 @@ def loaded_pools(
 ) -> dict[PoolName, PoolLoad]:
     """Return the `pool_loads` with the waits for the workers of their stores."""
     loads = pool_loads(system, arrivals, nodes, lost)
+    observed_waits = {
+        name: _observed_wait(load, loads, system.parts[load.store], arrivals[load.store])
+        for name, load in loads.items()
+    }
+    if any(observed_waits.values()):
+        loads = pool_loads(system, arrivals, nodes, lost, observed_waits)
     waits = {
         name: _wait_for_worker(load, loads, system.parts[load.store], arrivals[load.store], nodes[load.store])
         for name, load in loads.items()
@@ -142,14 +176,19 @@ def loaded_pools(
 
 
 def _wait_for_worker(
-    load: PoolLoad, loads: Mapping[PoolName, PoolLoad], store: Part, calls: Arrivals, nodes: int
+    load: PoolLoad,
+    loads: Mapping[PoolName, PoolLoad],
+    store: Part,
+    calls: Arrivals,
+    nodes: int,
+    load_factor: float = 1.0,
 ) -> float:
     """Return the mean seconds that the calls of a pool wait in their store. An overloaded store is judged by itself."""
     queue = store if store.rules is None else calls.workers
     if queue is None or not queue.latency.mean() or not load.rate:
         return 0.0
     nodes = nodes if store.rules is None else queue.nodes
-    if calls.rate >= FULL * nodes * queue.node_rate:
+    if load_factor * calls.rate >= FULL * nodes * queue.node_rate:
         return 0.0
     groups = nodes if queue._has_separate_queues else 1
     work = queue.workers / queue.node_rate
@@ -159,10 +198,10 @@ def _wait_for_worker(
     are_all_pooled = sum(rate for call, rate in calls.by_call.items() if call.caller) >= calls.rate * (1 - 1e-9)
     return work * wait_behind_pools(
         workers=queue.workers * nodes // groups,
-        load=own_rate / groups * work,
+        load=load_factor * own_rate / groups * work,
         connections=math.ceil(scale * load.pools.total - 1e-9),
         away=load.busy / load.rate / work - 1,
-        other_load=max(calls.rate - own_rate, 0.0) / groups * work,
+        other_load=load_factor * max(calls.rate - own_rate, 0.0) / groups * work,
         other_connections=scale * sum(other.pools.total for other in others) if are_all_pooled else math.inf,
         variation=(1 + service_scv(queue)) / 2,
     )

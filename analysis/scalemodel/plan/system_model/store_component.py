@@ -149,17 +149,31 @@ class StoreRules(ClusterRules):
         """Return the latency of a read and of a write without queueing, including the wait for other replicas."""
         return _idle_latencies(self, lost)
 
-    def slowdowns(self, reads: float, writes: float, lost: tuple[Level, ...]) -> tuple[float, float]:
-        """Return the mean seconds that the contention which no queue explains adds to a read and to a write."""
+    @property
+    def observed_utilisation(self) -> float:
+        """The utilisation at which the latency was observed; 0 without such an observation."""
+        return self.design.latency._observed_utilisation
+
+    def slowdowns(
+        self, reads: float, writes: float, lost: tuple[Level, ...], observed_wait: float = 0.0
+    ) -> tuple[float, float]:
+        """Return the mean seconds that the contention which no queue explains adds to a read and to a write.
+
+        An observed latency loses the wait that it includes, but stays at least as long as the work at this load.
+        """
         latency = self.design.latency
-        if latency.contention <= QUEUE_CONTENTION or latency.read is None:
+        contention = max(latency.contention - QUEUE_CONTENTION, 0.0)
+        if not (contention or observed_wait) or latency.read is None:
             return 0.0, 0.0
         utilisation = self.burst_utilisation(reads, writes, lost) if not _is_wiped_out(self, lost) else math.inf
         if utilisation >= FULL:  # an overloaded store is judged by itself
             return 0.0, 0.0
         utilisation *= UTILISATION_AT_BOUND if self.design.node.has_lower_bound else 1.0
-        growth = max(float(stretch(latency.contention - QUEUE_CONTENTION, utilisation)) - latency._observed_stretch, 0)
-        return growth * latency.read.mean(), growth * (latency.write or latency.read).mean()
+        growth = float(stretch(contention, utilisation)) - latency._observed_stretch
+        if growth >= 0:
+            return growth * latency.read.mean(), growth * (latency.write or latency.read).mean()
+        read, write = (growth / latency._observed_stretch * observed.mean() for observed in self.idle_latencies(lost))
+        return max(read, -observed_wait), max(write, -observed_wait)
 
     def on_busiest_node(self, reads: float, writes: float, lost: tuple[Level, ...]) -> float:
         """Return the busiest node's part of an amount that is spread like the reads, plus one like the writes."""
