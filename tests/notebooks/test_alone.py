@@ -15,7 +15,7 @@ from scalemodel.cli import main
 from scalemodel.plan.report.notebooks import originals
 
 NOTEBOOKS = ROOT / "notebooks"
-SAVED = unpacked("ee8985bb") / "notebooks"
+SAVED = unpacked("52d0fe2c") / "notebooks"
 """Notebooks as users have saved them, which name their example in the first cell."""
 SHOP = "../data/systems/shop.toml"
 
