@@ -427,5 +427,5 @@ def test_an_aurora_failover_names_the_cpu_that_was_not_observed(cpu, decides):
         targets={"utilisation": "75%", "tolerate": "zone"},
     ).evaluate()
     assert evaluation.holds
-    assert "the writer's CPU" in " ".join((str(evaluation) if decides else evaluation.full_text()).split())
+    assert "the CPU of the writer" in " ".join((str(evaluation) if decides else evaluation.full_text()).split())
     assert bool(evaluation.to_dict()["estimates"]) == decides
