@@ -170,7 +170,7 @@ def follows_its_lesson(path, plan, moves_sliders, marks):
     first, *cells = code(path)
     run(first.source, names)
     names["plan"] = plan and str(plan)
-    question = next((each for each in QUESTIONS.values() if each.notebook == path.stem), None)
+    question = next((entry for entry in QUESTIONS.values() if entry.notebook == path.stem), None)
     options = {name: names[name] for name in question.options if names[name] is not None} if question else {}
     fixed_sources = set(cells_on_fixed_numbers(cells))
     with mpl.rc_context({"backend": "agg", "figure.max_open_warning": 0}):

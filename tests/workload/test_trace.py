@@ -421,6 +421,14 @@ def test_take_renumbers_the_objects():
     assert trace.title == "Trace: 5 requests for 3 objects, 6 B"
 
 
+@pytest.mark.parametrize(("name", "value"), [("size_kb", None), ("size_kb", np.nan), ("value_len", np.nan)])
+def test_an_empty_doubtful_column_gives_no_objects_of_one_byte(name, value):
+    log = pd.DataFrame({"key": ["a", "a"], name: [value, value]})
+    with pytest.warns(UserWarning, match="is not read as the sizes: it has no values"):
+        assert Trace(log).sizes is None
+    assert Trace(log.assign(**{name: [4, np.nan]})).sizes is not None
+
+
 @pytest.mark.parametrize("value", [-1, 1.5, "(nil)", None])
 def test_a_frame_is_read_without_a_doubtful_column_that_has_no_sizes(value):
     log = pd.DataFrame({"key": ["a", "a"], "value_len": [value, value]})
