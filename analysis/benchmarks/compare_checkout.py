@@ -38,11 +38,11 @@ import contextlib, importlib._bootstrap as importing, io, json, os, resource, sy
 load_module = importing._find_and_load
 import_seconds = time.process_time()
 
-def timed_import(*arguments):
+def timed_import(*arguments, **keywords):
     global import_seconds
     other_seconds = time.process_time() - import_seconds
     try:
-        return load_module(*arguments)
+        return load_module(*arguments, **keywords)
     finally:
         import_seconds = time.process_time() - other_seconds
 
