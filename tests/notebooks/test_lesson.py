@@ -6,7 +6,7 @@ import pytest
 from paths import ROOT, TEST_PLANS
 
 from scalemodel.errors import InputError
-from scalemodel.plan import Lesson, Plan
+from scalemodel.plan import Lesson, Plan, with_parameters
 
 CASSANDRA = TEST_PLANS / "questions" / "cassandra.toml"
 DYNAMODB = TEST_PLANS / "questions" / "dynamodb.toml"
@@ -97,10 +97,26 @@ def test_only_the_unchanged_example_has_a_verdict(nodes, has_verdict, capsys):
         ("baskets.toml", "availability", "node_down", 0.002, 0.002),
         ("baskets.toml", "availability", "node_down", 0.1, 0.1),
         ("baskets.toml", "availability", "node_down", 0.5, 0.5),
+        ("baskets.toml", "availability", "node_down", 0.6, 0.6),
     ],
 )
 def test_a_value_is_read_as_in_a_plan(example, question, name, typed, number):
     assert vars(Lesson.read(None, example, question, **{name: typed}).numbers) == {name: pytest.approx(number)}
+
+
+@pytest.mark.parametrize(("p50", "p99"), [(0.5, 2), ("500 ms", 2), (0.02, 1), ("0.02", "0.25"), (0.0001, 2.0)])
+def test_a_p99_that_cannot_be_milliseconds_is_seconds(p50, p99):
+    lesson = Lesson.read(None, "timelines.toml", None, p50=p50, p99=p99)
+    assert lesson.numbers.p99 == pytest.approx(float(p99))
+    assert with_parameters(lesson.plan, p50=p50, p99=p99).design.latency.read.quantile(0.99) == pytest.approx(
+        float(p99)
+    )
+
+
+@pytest.mark.parametrize(("p50", "p99"), [("5 ms", 120), (0.007, 7), (0.001, "2")])
+def test_a_p99_that_can_be_milliseconds_needs_its_unit(p50, p99):
+    with pytest.raises(InputError, match=f"^p99 is {p99} without a unit"):
+        Lesson.read(None, "timelines.toml", None, p50=p50, p99=p99)
 
 
 @pytest.mark.parametrize("parameters", [{"budget": "much"}, {"page_reads": -1}, {"nodes": 2.5}, {"p50": 3, "p99": 0.1}])

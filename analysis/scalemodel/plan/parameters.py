@@ -1,13 +1,14 @@
 """The numbers of a notebook: how those of its first cell are read, and how they change or come from its plan."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, cast
 
 from .._base import check as _check
 from .._base.mapping import without_none
 from ..display import format_bytes, format_count, format_share, format_time
 from ..errors import InputError
+from ..units import ms
 from ..workload import Popularity
 from .base_plan import BasePlan
 from .cluster_model.state.footprint import Footprint
@@ -131,6 +132,20 @@ def read_parameter(name: str, value: Any, amount: Amount | None) -> Any:
     return int(number) if amount.kind == "count" and number == int(number) else number
 
 
+def read_parameters(values: Mapping[str, Any], amounts: Mapping[str, Amount | None]) -> dict[str, Any]:
+    """Read the values that are not None. A p99 needs no unit if as milliseconds it would be below the p50.
+
+    Examples
+    --------
+    >>> read_parameters({"p50": 0.5, "p99": 2, "nodes": None}, AMOUNTS)
+    {'p50': 0.5, 'p99': 2.0}
+    """
+    if (median := read_parameter("p50", values.get("p50"), AMOUNTS["p50"])) is not None:
+        latency = KEY_AMOUNTS["latency.*.*"]
+        amounts = {**amounts, "p99": replace(latency, plain=(0, max(latency.plain[1], round(median / ms, 9))))}
+    return without_none({name: read_parameter(name, value, amounts[name]) for name, value in values.items()})
+
+
 def parameter_text(name: str, value: Any, amount: Amount | None) -> str:
     """Write the value of a parameter with its unit."""
     if name in PLAN_NUMBERS:
@@ -219,9 +234,9 @@ def _sizes(plan: Plan, nodes: int) -> dict[str, Any]:
 def _downtime(node_down: float | str | None) -> float | None:
     """Return the share of the time for which a node is down. As in a plan, "99.9%" is an uptime.
 
-    A float is a share, as a time is in seconds. Above a half, it may be an uptime, and needs its unit.
+    A float is a share, as a time is in seconds. One that looks like an uptime needs its unit.
     """
-    if node_down is None or (isinstance(node_down, float) and 0 <= node_down <= 0.5):
+    if node_down is None or (isinstance(node_down, float) and 0 <= node_down < _check.LIKELY_UP):
         return node_down
     amount = KEY_AMOUNTS["risks.down.*"]
     share = read_parameter("node_down", amount.typed(node_down, "node_down"), SHARE)
@@ -231,10 +246,8 @@ def _downtime(node_down: float | str | None) -> float | None:
 def _percentiles(p50: float | str | None, p99: float | str | None) -> dict[str, float]:
     if p50 is None or p99 is None:
         raise InputError(f"p50 and p99 come together: set {'p50' if p50 is None else 'p99'} too, or both to None")
-    return {
-        name: _check.positive(read_parameter(name, value, AMOUNTS[name]), name, " of seconds")
-        for name, value in {"p50": p50, "p99": p99}.items()
-    }
+    seconds = read_parameters({"p50": p50, "p99": p99}, AMOUNTS)
+    return {name: _check.positive(value, name, " of seconds") for name, value in seconds.items()}
 
 
 def _without_readings(plan: Plan, names: set[str]) -> dict[str, None]:
