@@ -283,7 +283,9 @@ def test_the_first_answer_says_whether_a_pass_is_confirmed(notebook, tmp_path, n
     plan.to_toml(tmp_path / "plan.toml")
     if number == "18":  # its verdict follows the lesson
         outputs = outputs_of(number, {"plan": str(tmp_path / "plan.toml"), "sized": False})
-        (first_answer,) = re.findall(r'\*\*"replicas .*', "\n".join(text for text in outputs if isinstance(text, str)))
+        texts = "\n".join(text for text in outputs if isinstance(text, str))
+        (title,) = re.findall(r'(?s)"replicas \d" is the .*?\n\n', texts)
+        first_answer = " ".join(title.split())
     else:
         first_answer, *_ = notebook(number, plan=str(tmp_path / "plan.toml")).values()
     assert ("not confirmed" in first_answer) != verdict.confirmed
