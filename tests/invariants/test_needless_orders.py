@@ -1,6 +1,7 @@
 """Running systems with invented readings: commands agree, list the usual fix, and accept what is ordinary."""
 
 import math
+import tomllib
 
 import pytest
 from inline_snapshot import snapshot
@@ -69,9 +70,19 @@ def test_an_oversized_primary_lists_a_smaller_machine():
 @pytest.mark.weekly
 def test_a_small_saving_does_not_change_the_architecture():
     """Among the x86 classes of about the same price, the newest generation wins."""
-    evaluation = case("same-family").evaluate()
+    tables = tomllib.loads((TEST_PLANS / "running_systems" / "same-family.toml").read_text(encoding="utf-8"))
+    evaluation = Plan.of(**tables | {"system": "rds postgresql"}).replace(peak=1).evaluate()
     assert evaluation.recommended.change == {"cluster.machine": "db.m7i.4xlarge"}
     assert not evaluation.to_dict()["estimates"]
+
+
+@pytest.mark.weekly
+def test_a_larger_saving_changes_the_architecture():
+    """MariaDB has the prices of MySQL, at which the cheapest x86 class costs over a tenth more."""
+    plan = case("same-family")
+    recommended = plan.evaluate().recommended
+    assert recommended.change == {"cluster.machine": "db.m6g.4xlarge"}
+    assert plan.replace(**{"cluster.machine": "db.m6i.4xlarge"}).evaluate().cost > 1.1 * recommended.cost
 
 
 @pytest.mark.weekly(unless=["elasticache-cache.r7g.large"])
@@ -125,7 +136,7 @@ def test_a_capped_disk_causes_no_order():
 
 @pytest.mark.weekly
 def test_an_order_for_unmeasured_disk_operations_may_be_needless():
-    evaluation = case("postgresql-new").evaluate()
+    evaluation = case("postgresql-new").replace(**{"cluster.iops": 12_000}).evaluate()
     assert evaluation.to_dict()["estimates"][0] == {"default": "page_cache", "components": [], "decides": "advice"}
     assert says(
         words(evaluation), snapshot("With a page cache that is {} larger and skewed keys, no change is needed"), "50%"

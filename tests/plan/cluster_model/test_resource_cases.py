@@ -58,7 +58,8 @@ def test_three_consumer_groups_fill_the_network_and_the_disks_of_kafka():
 
 @pytest.mark.weekly
 def test_cold_reads_exceed_the_link_to_the_volumes():
-    answer = plan("scylladb", 90_000, 1, 2 * 10**9, "1 kB", 3, "r7a.4xlarge").evaluate()
+    """The volume has twice the 20,000 IOPS of the link."""
+    answer = plan("scylladb", 90_000, 1, 2 * 10**9, "1 kB", 3, "r7a.4xlarge", iops=40_000).evaluate()
     assert used(answer)["disk operations"] == pytest.approx(2 * 60_000 * (1 - 65.5 / 2000) / 20_000, rel=0.01)
     assert "disk operations" in answer._finding
     assert fixed_nodes(answer) >= 8

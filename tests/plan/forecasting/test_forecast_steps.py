@@ -84,7 +84,7 @@ def test_full_volumes_grow_once():
         system="postgresql",
         workload={"rate": 2000, "peak": 1.7, "growth": "40%", "as_of": "2026-12-01", "read_fraction": 0.8}
         | {"objects": 2.6e9, "object_bytes": 1000},
-        cluster={"nodes": 3, "zones": 3, "machine": "r6i.4xlarge", "disk": "4 TB"},
+        cluster={"nodes": 3, "zones": 3, "machine": "r6i.4xlarge", "disk": "4 TB", "iops": 20_000},
         targets=WITH_LEAD_TIME | {"disk": "80%"},
     )
     (step,) = plan.forecast().to_dict()["steps"]
@@ -99,7 +99,7 @@ def test_mysql_gets_larger_volumes_in_month_8():
         system="mysql",
         workload={"rate": 900, "peak": 1.8, "read_fraction": 0.9, "objects": 700e6, "object_bytes": "1.2 kB"}
         | {"alpha": 0.85, "growth": "45%"},
-        cluster={"nodes": 3, "zones": 3, "machine": "r7g.2xlarge", "disk": "1.2 TB"},
+        cluster={"nodes": 3, "zones": 3, "machine": "r7g.2xlarge", "disk": "1.2 TB", "iops": 12_000},
         targets=TARGETS,
     )
     (step,) = plan.forecast().to_dict()["steps"]
