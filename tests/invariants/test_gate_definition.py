@@ -25,6 +25,7 @@ SEEDS = {
     "new history beside a deleted reading": 511981,
     "deleted limit that has a default": 1441,
     "reading deleted from the file of a store": 1867,
+    "lower rate in both tables beside a stricter target": 166374,
 }
 
 

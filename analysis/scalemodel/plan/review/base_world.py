@@ -15,8 +15,8 @@ from ..file.inputs.stated_speeds import MachineChange
 from ..file.tables.timeline import MONTH
 from ..wording.text import joined, listed
 from .deleted_keys import LOAD_KEYS, with_store_files
-from .evidence import key_path
-from .observations import remeasured
+from .evidence import edits_only_evidence, key_path
+from .observations import remeasured, true_version
 from .plan_review import headroom_problems, least_change_text
 from .result import SIZE_KEYS, Problem, Review, ReviewPolicy
 from .speeds import stated_speeds
@@ -40,7 +40,7 @@ def review_in_base_world(review: Review, old: Version, new: Version, policy: Rev
     changes_design = any(KEY_KINDS[entry_of(path)].role == "design" for path in paths)
     if review.failed or not (review.targets or changes_design):
         return
-    former, names = _in_base_world(_former_values(paths, old, new), rates, old, new)
+    former, names = _in_base_world(review, _former_values(paths, old, new), rates, old, new)
     setback = next(_setbacks(former, old, policy), "") if names else ""
     counts_orders = changes_design or former.decision.timeline.lead_time is not None
     if not setback and counts_orders and _time_to_order(former) < _time_to_order(old):
@@ -96,7 +96,7 @@ def _time_to_order(version: Version) -> float:
 
 
 def _in_base_world(
-    values: dict[str, Any], rates: dict[str, float], old: Version, new: Version
+    review: Review, values: dict[str, Any], rates: dict[str, float], old: Version, new: Version
 ) -> tuple[Version, list[str]]:
     """Return a version with those figures of the base that still fit its design, and their names."""
     components = {f"[{component.observed_table}]": component for component in remeasured(old, new)}
@@ -107,6 +107,8 @@ def _in_base_world(
             components[key] = component
     changes = {key: {key: value} for key, value in values.items()} | ({"mix of requests": rates} if rates else {})
     plan = new.plan
+    if (changes or components) and (review.targets or not edits_only_evidence(review.inputs, old, new)):
+        plan = true_version(review, old, new)[0].plan  # an old reading keeps the rate and the design of the base
     names = []
     for name, change in changes.items():
         with suppress(InputError):
