@@ -176,6 +176,14 @@ def test_two_answers_agree_on_a_figure_that_both_show(name):
         assert plan.cold_cache().busiest_utilisation == utilisation
 
 
+@pytest.mark.slow
+def test_the_cheapest_system_lists_its_choices_among_its_other_changes():
+    plan = Plan.of(**SYSTEM_WITH_CHOICES)
+    changes = plan.explore(progress=False).to_frame().set_index("design")["other_changes"]
+    assert changes[changes != ""].to_dict() == {"cheapest": "services.api.capacity = 6000"}
+    assert plan.optimize().to_frame()["other_changes"].to_list() == ["services.api.capacity = 6000"]
+
+
 def test_every_question_is_listed_and_every_listed_table_has_a_case():
     checked_questions = {question for question, _ in QUESTION_TABLES}
     assert checked_questions | set(OTHER_TABLES) | {"cache-size"} == set(QUESTIONS)

@@ -143,8 +143,9 @@ class Designs(Shown):
               ``"a node"`` or ``"nothing"``, and empty if no number of nodes is enough.
             - ``broken``: the missed target in words, or empty.
 
-            A system has the chosen keys, ``nodes``, ``cost``, ``meets_targets``, ``other_changes`` (the keys besides
-            those and the node counts), and the nodes of each component. Except in `pareto`, ``design`` names the row.
+            A system has the chosen keys, ``nodes``, ``cost``, ``meets_targets``, ``other_changes`` and the nodes of
+            each component. Except in `pareto`, ``design`` names the row. ``other_changes`` has the keys besides the
+            node counts; in `pareto` and in a row that is named by its choices, it leaves out the chosen keys too.
             Except in `explore` without choices, it also has ``utilisation`` (of the busiest component), ``p99`` and
             ``unavailability`` (each of the worst request), and the p99 of each request, such as ``GET / p99``.
 

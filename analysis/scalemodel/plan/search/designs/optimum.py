@@ -30,6 +30,7 @@ from .design_search import Row
 from .designs import Designs
 from .sizing import Sampling, SizedDesign, required_confidence
 lazy from ...file.descriptions.cluster_description import ClusterDescription
+lazy from .system_search import other_changes
 
 
 def optimize(
@@ -192,7 +193,9 @@ class OptimumReport(DesignReport):
         """The rows of the frame. With choices and uncertain inputs, all other designs follow the best."""
         search = self.search
         rows = self.table_rows[1:]
-        if not isinstance(search, ClusterSearch) or search.sizer.sampling is None or search.is_default:
+        if not isinstance(search, ClusterSearch):
+            return [row | other_changes(design) for row, design in zip(rows, self.row_designs, strict=True)]
+        if search.sizer.sampling is None or search.is_default:
             return rows
         other_rows = [
             row | dict.fromkeys(("nodes", "cost"), math.inf) if math.isnan(row["nodes"]) else row

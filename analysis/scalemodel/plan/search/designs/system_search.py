@@ -1,7 +1,7 @@
 """The search for the designs of a whole system: each combination of some values, at its minimum size."""
 
 import math
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from itertools import product
@@ -151,9 +151,15 @@ class SystemSearch(DesignSearch):
         row = {key: change.get(key, self.plan.value(key)) for key in self.choices}
         row |= system_figures(model) if has_figures else {"cost": math.nan if model.cost is None else model.cost}
         row |= {"nodes": nodes_of(model.system), "meets_targets": design.passes, "confirmed": design.confirmed}
-        shown_keys = {*self.choices, *(file_key(part, "nodes") for part in parts.values())}
-        row["other_changes"] = keys_text({key: value for key, value in change.items() if key not in shown_keys})
+        row |= other_changes(design, self.choices)
         return row | {name: part.nodes for name, part in parts.items() if name not in row}
+
+
+def other_changes(design: SizedDesign, omitted_keys: Collection[str] = ()) -> Row:
+    """Return the column with the keys that a design changes besides its node counts."""
+    shown_keys = {*omitted_keys, *(file_key(part, "nodes") for part in design.model.system.parts.values())}
+    change = design.proposal.change
+    return {"other_changes": keys_text({key: value for key, value in change.items() if key not in shown_keys})}
 
 
 def cheapest_with(fields: Mapping[str, Any], system: System) -> System | None:
