@@ -5,6 +5,7 @@ import tomllib
 import pytest
 
 from scalemodel import Plan
+from scalemodel._planner.checks import holds
 
 COCKROACH = """
 system = "cockroachdb"
@@ -50,6 +51,13 @@ def test_a_latency_target_keeps_that_size_unless_remote_clients_miss_it(plan, fi
     (option,) = local.compare(replicas=[5], sized=True).options
     assert option.holds
     assert option.changes == five.changes
+
+
+def test_equal_zones_are_found_although_one_more_node_fails(plan):
+    plan = plan.replace(**{"replicas": 3, "cluster.iops": 12_000, "cluster.regions": dict.fromkeys(REGIONS, 1)})
+    model = plan._model
+    assert [holds(model.with_nodes(nodes)) for nodes in (8, 9, 10, 11)] == [False, True, False, True]
+    assert model.fewest_nodes() == 9
 
 
 @pytest.mark.weekly

@@ -38,7 +38,15 @@ from .moves.quota_remedies import (
     stated_node_quota,
 )
 from .moves.relayouts import relayouts
-from .moves.sizes import candidate_sizes, is_commit_latency, likely_size, min_valid_size, missed_by_distance, resized
+from .moves.sizes import (
+    candidate_sizes,
+    is_commit_latency,
+    likely_size,
+    min_valid_size,
+    missed_by_distance,
+    resized,
+    sizes_with_equal_zones,
+)
 from .moves.timeouts import longer_timeout
 from .moves.upgrades import hardware_moves, upgrades
 from .state.bill import Bill, bill_of
@@ -213,7 +221,7 @@ class ClusterModel(MeasuredCluster):
             targets,
             likely,
             current=self.design.nodes,
-            exact_fits=exact_fits(self.design),
+            exact_fits=exact_fits(self.design) or sizes_with_equal_zones(self.design, sizes),
             is_misfit=misfit_rule(self.design),
         )
 
