@@ -41,6 +41,8 @@ CHANGES = {
     "observed.cpu": 0.2,
     "targets.tolerate": "node",
 }
+DISPLACED_KEYS = {"workload.data": ["workload.retention"]}
+"""The keys that a change removes, because they cannot be combined with it. Changing back sets them again."""
 
 
 def starter(system):
@@ -88,7 +90,7 @@ def test_changing_a_key_and_changing_it_back_restores_every_figure(system):
             changed = plan.replace(**{key: CHANGES[key]})
         except InputError:  # the store does not have the key, or not this value
             continue
-        plan = changed.replace(**{key: plan.value(key)})
+        plan = changed.replace(**{name: plan.value(name) for name in (key, *DISPLACED_KEYS.get(key, ()))})
         restored_keys.append(key)
         assert figures(plan) == expected, restored_keys
     assert len(restored_keys) >= 5

@@ -227,7 +227,7 @@ def test_another_latency_keeps_the_contention_of_a_stores_own_plan(tmp_path):
 def test_a_review_takes_a_new_contention_for_that_of_the_observed_nodes(edit, status, text, tmp_path, monkeypatch):
     base = """
         system = "cassandra"
-        workload = { rate = 90_000, read_fraction = 1 }
+        workload = { rate = 90_000, peak = 1, read_fraction = 1 }
         cluster = { nodes = 3, zones = 3 }
         targets = { read_p99 = "22 ms", utilisation = "95%" }
         observed.rate = 60_000

@@ -121,7 +121,10 @@ MACHINES = ["i4i.large", "i4i.2xlarge", "m7a.4xlarge"]
 
 @pytest.mark.weekly
 def test_the_robust_optimum_matches_an_exhaustive_search():
-    """Every design in every world by itself; of each, the nodes that are enough in 90% of them."""
+    """Every design in every world by itself; of each, the nodes that are enough in 90% of them.
+
+    A design must also pass `check`, whose 512 worlds have a higher 90th percentile of the rate than these 40.
+    """
     given = plan(
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge"},
         workload__alpha=0,
@@ -129,18 +132,22 @@ def test_the_robust_optimum_matches_an_exhaustive_search():
         targets=TARGETS | {"tolerate": "node"},  # of five copies in three racks, one may have three
     )
     worlds, costs = 40, {}
+    checked_rate = np.sort(Scenarios.of(given, 512).drawn["workload.rate"])[460]
+    assert checked_rate == pytest.approx(50_000 * 1.8 ** (1.2816 / 1.6449), rel=0.01)
+    checked_world = given.replace(**{"workload.rate": float(checked_rate)}).workload
     for design in given.space:
         rates = Scenarios.of(given, worlds).drawn["workload.rate"]
         worlds_alone = [given.replace(**{"workload.rate": float(rate)}).workload for rate in rates]
         needed = np.array([fewest_nodes(design, workload, given.targets) for workload in worlds_alone])
-        costs[design.machine, design.replicas] = design.price * np.sort(needed)[35]
+        checked_nodes = fewest_nodes(design, checked_world, given.targets)
+        costs[design.machine, design.replicas] = design.price * max(np.sort(needed)[35], checked_nodes)
     found = optimize_robust(given, confidence=0.9, worlds=worlds)
     assert found.found
     assert found.cost == pytest.approx(min(costs.values()))
     assert costs[found.design.machine, found.design.replicas] == pytest.approx(found.cost)
     machines, replicas = found.table["machine"], found.table["replicas"]
     by_hand = dict(zip(zip(machines, replicas, strict=True), found.table["cost"], strict=True))
-    assert by_hand == pytest.approx(costs, rel=0.1)
+    assert by_hand == pytest.approx(costs)
     assert found.probability >= 0.9
 
 
