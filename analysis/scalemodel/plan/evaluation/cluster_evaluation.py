@@ -79,18 +79,18 @@ class Evaluation(Verdict[ClusterModel]):
     """
 
     name: str
-    model: Model = field(repr=False)
-    targets: Targets = field(repr=False)
-    assumed: tuple[Assumption, ...] = field(default=(), repr=False)
-    notes: tuple[str, ...] = field(default=(), repr=False)
-    scenarios: LazyOdds | None = field(default=None, repr=False)
-    _rebuild: Rebuild[ClusterModel] | None = field(default=None, repr=False)
-    _timeline: Timeline = field(default_factory=Timeline, repr=False)
-    _growth: Quantiles | None = field(default=None, repr=False)
-    _stated: Stated | None = field(default=None, repr=False)
-    _links: tuple[CodeLink, ...] = field(default=(), repr=False)
-    _machines: tuple[str, ...] | None = field(default=None, repr=False)
-    _unvaried: Decision[ClusterModel] | None = field(default=None, repr=False, kw_only=True)
+    model: Model
+    targets: Targets
+    assumed: tuple[Assumption, ...] = ()
+    notes: tuple[str, ...] = ()
+    scenarios: LazyOdds | None = None
+    _rebuild: Rebuild[ClusterModel] | None = None
+    _timeline: Timeline = field(default_factory=Timeline)
+    _growth: Quantiles | None = None
+    _stated: Stated | None = None
+    _links: tuple[CodeLink, ...] = ()
+    _machines: tuple[str, ...] | None = None
+    _unvaried: Decision[ClusterModel] | None = field(default=None, kw_only=True)
 
     @cached_property
     def _planned(self) -> ClusterModel:

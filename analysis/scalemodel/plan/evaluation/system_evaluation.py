@@ -74,15 +74,15 @@ class SystemEvaluation(Verdict[SystemModel]):
     (True, [0.125])
     """
 
-    system: System = field(repr=False)
-    notes: tuple[str, ...] = field(default=(), repr=False)
-    _rebuild: Rebuild[SystemModel] | None = field(default=None, repr=False)
-    _timeline: Timeline = field(default_factory=Timeline, repr=False)
-    _stated: Stated | None = field(default=None, repr=False, kw_only=True)
-    _observed: tuple[CalibratedComponent, ...] = field(default=(), repr=False)
-    _links: tuple[CodeLink, ...] = field(default=(), repr=False)
-    _unvaried: Decision[SystemModel] | None = field(default=None, repr=False, kw_only=True)
-    _is_simulated: bool = field(default=True, repr=False, kw_only=True)
+    system: System
+    notes: tuple[str, ...] = ()
+    _rebuild: Rebuild[SystemModel] | None = None
+    _timeline: Timeline = field(default_factory=Timeline)
+    _stated: Stated | None = field(default=None, kw_only=True)
+    _observed: tuple[CalibratedComponent, ...] = ()
+    _links: tuple[CodeLink, ...] = ()
+    _unvaried: Decision[SystemModel] | None = field(default=None, kw_only=True)
+    _is_simulated: bool = field(default=True, kw_only=True)
 
     _situations_across = True
 

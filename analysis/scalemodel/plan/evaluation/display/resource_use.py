@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 lazy import pandas as pd
@@ -63,7 +63,7 @@ class ResourceUse(Shown):
         For each component, situation and resource.
     """
 
-    uses: tuple[Use, ...] = field(repr=False)
+    uses: tuple[Use, ...]
 
     @property
     def highest(self) -> list[Use]:

@@ -1,7 +1,7 @@
 """How a question is asked, and the answer to one that does not apply."""
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property, partial, wraps
 from types import FunctionType
 from typing import Any, NoReturn, cast
@@ -66,7 +66,7 @@ class DoesNotApply(Result):
         Whether the question might apply if an uncertain default had another value.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     why: str
     instead: str
     _rests_on_guess: bool = False

@@ -157,10 +157,10 @@ class TitledTable(ExtraTable):
     """A table with a title."""
 
     heading: str
-    frame: LazyFrame | None = field(default=None, repr=False)
-    _labels: Mapping[str, str] = field(default_factory=dict, repr=False, kw_only=True)
+    frame: LazyFrame | None = None
+    _labels: Mapping[str, str] = field(default_factory=dict, kw_only=True)
     """Display labels that apply to this table only, by column name."""
-    _figures: Mapping[str, Any] = field(default_factory=dict, repr=False, kw_only=True)
+    _figures: Mapping[str, Any] = field(default_factory=dict, kw_only=True)
     """The raw numbers and dates behind formatted columns. Only `to_frame` has them."""
 
     @property

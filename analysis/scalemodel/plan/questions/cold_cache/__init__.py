@@ -1,7 +1,7 @@
 """Can the nodes handle a cold cache?"""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property, partial
 from typing import Any
 
@@ -43,8 +43,8 @@ class ColdCache(Result):
         Share of the cache that is lost at once.
     """
 
-    plan: ClusterDescription = field(repr=False)
-    design: Design = field(repr=False)
+    plan: ClusterDescription
+    design: Design
     lost: float
     _cache_pays: bool = True
 
@@ -152,7 +152,7 @@ class LossTable(TitledTable):
 class Refill(ExtraTable):
     """The reads that reach the nodes while the cache warms up, at the highest load."""
 
-    answer: ColdCache = field(repr=False)
+    answer: ColdCache
 
     @property
     def title(self) -> str:

@@ -1,7 +1,7 @@
 """How many replicas should a request wait for?"""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
@@ -35,7 +35,7 @@ class ConsistencyChoice(Result):
         The levels that are compared, starting with the plan's.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     choices: tuple[ConsistencyOption, ...]
 
     _wording = WORDING

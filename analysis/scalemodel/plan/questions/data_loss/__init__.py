@@ -1,7 +1,7 @@
 """What is most likely to cause data loss, and what prevents it?"""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property, partial
 from typing import Any
 
@@ -37,7 +37,7 @@ class DataLoss(Result):
         Share of the restores from a backup that fail.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     mistakes: float
     outages: float
     restore_fails: float

@@ -1,7 +1,7 @@
 """How long does a failover take?"""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
@@ -42,7 +42,7 @@ class Failover(Result):
         The seconds for which a false failover disrupts the clients.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     restarts: float
     pauses: float
     pause: float

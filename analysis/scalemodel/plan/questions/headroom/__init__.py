@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
@@ -44,7 +44,7 @@ class Headroom(Result):
         The duration of the spike, in seconds.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     spike: float
     duration: float
 
@@ -143,7 +143,7 @@ class Headroom(Result):
 class LatencyByLoad(Shown):
     """The read p99 against the load, with all nodes up and with each tolerated failure."""
 
-    headroom: Headroom = field(repr=False)
+    headroom: Headroom
 
     @property
     def title(self) -> str:

@@ -36,7 +36,7 @@ class HotKeys(Result):
         The number of hot keys that a cache would hold.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     cached: int
 
     _wording = WORDING
@@ -137,8 +137,8 @@ class HotKeys(Result):
 class Remedies(ExtraTable):
     """The utilisation of the busiest node with each remedy, over random hot key placements."""
 
-    answer: HotKeys = field(repr=False)
-    _remarks: Sequence[Mapping[str, str]] = field(default=(), repr=False, kw_only=True)
+    answer: HotKeys
+    _remarks: Sequence[Mapping[str, str]] = field(default=(), kw_only=True)
 
     @property
     def title(self) -> str:

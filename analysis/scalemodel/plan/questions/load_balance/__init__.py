@@ -1,7 +1,7 @@
 """How evenly is the load spread over the nodes, and would other tokens, slots or partitions help?"""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
@@ -35,7 +35,7 @@ class LoadBalance(Result):
         The plan that the answer is for.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
 
     _wording = WORDING
     busiest_utilisation = Figure[float]("The utilisation of the busiest node at peak, as a fraction of its capacity.")
@@ -130,7 +130,7 @@ class Tokens(ExtraTable):
         The name of the plan's token assignment.
     """
 
-    answer: LoadBalance = field(repr=False)
+    answer: LoadBalance
     ways: Mapping[str, Mapping[str, Any]]
     now: str
 

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Mapping
 from copy import copy
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
@@ -209,7 +209,7 @@ class LoadTests(Result):
         The number of nodes under test.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     found: FittedNode | None
     tested: int
 

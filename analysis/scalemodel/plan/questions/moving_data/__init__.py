@@ -1,7 +1,7 @@
 """How much data moves when a node fails or joins, and how long does it take?"""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
@@ -37,7 +37,7 @@ class MovingData(Result):
         The streaming bandwidth of a node, in bytes per second. In Cassandra, it limits only what a node sends.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     bandwidth: float
 
     _wording = WORDING
@@ -122,8 +122,8 @@ class MovingData(Result):
 class Disks(ExtraTable):
     """The disk usage before and after the node failure that fills another disk the most."""
 
-    answer: MovingData = field(repr=False)
-    use: DiskUse = field(repr=False)
+    answer: MovingData
+    use: DiskUse
 
     @property
     def _unit(self) -> str:

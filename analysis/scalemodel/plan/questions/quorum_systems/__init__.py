@@ -1,7 +1,7 @@
 """Is a majority the best quorum?"""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
@@ -231,7 +231,7 @@ class QuorumChoice(Result):
         The capacity of a node in an older zone, as a share of the capacity of the others.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     older: float
 
     _wording = AnswerWording(_headline, _findings, _gist)

@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
@@ -37,7 +37,7 @@ class RecoveryByClients(Result):
         The duration of the outage, in seconds.
     """
 
-    plan: ClusterDescription = field(repr=False)
+    plan: ClusterDescription
     outage: float
 
     _wording = WORDING

@@ -1,6 +1,6 @@
 """The highest utilisation at which read latency stays within its limit, even with a node or a zone down."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property
 
 import numpy as np
@@ -36,7 +36,7 @@ class Fullness(Shown):
         The failure to tolerate. None means that all nodes are up.
     """
 
-    model: Model = field(repr=False)
+    model: Model
     within: float
     lost: Lost | None = "zone"
 
