@@ -65,7 +65,6 @@ def test_the_fitted_toml_is_a_valid_plan(step, tmp_path):
 def test_a_constant_load_gives_only_a_lower_bound_on_capacity():
     times = ConstantLoad(100.0).arrivals(300.0)
     found = fit_plan(Measurement(np.full(len(times), 0.002), times))
-    assert found.scaling is None
     assert "at least" in found.capacity.note
     assert found.tables["workload"]["peak"] == 1
 

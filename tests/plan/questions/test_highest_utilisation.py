@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import numpy as np
 import pytest
-from inline_snapshot import snapshot
 from small_plans import even, orders
 
 from scalemodel.plan import Latencies, Model, Plan, max_utilisation
@@ -34,7 +33,6 @@ def test_a_limit_below_the_idle_latency_leaves_no_load():
     full = max_utilisation(model(orders()), 0.001)
     assert (full.highest_rate, full.utilisation, full.busiest) == (0, 0, 0)
     assert full.title == "Infeasible: read p99 exceeds 1 ms with one zone down at any load"
-    assert full.alarm == snapshot("No alert threshold helps: change the design first.")
 
 
 @pytest.mark.weekly

@@ -75,7 +75,6 @@ def test_sized_options_have_their_fewest_nodes(tmp_path):
     for option in comparison.options:
         assert option.holds
         assert not option.plan.replace(nodes=option.plan.design.nodes - 3).evaluate().holds
-    assert list(comparison.checks) == list(comparison.to_frame()["name"])
 
 
 @pytest.mark.weekly

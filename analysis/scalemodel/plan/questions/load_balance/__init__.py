@@ -146,10 +146,6 @@ class Tokens(ExtraTable):
         assert choices is not None
         return choices
 
-    def fullest_with(self, way: str) -> Floats:
-        """Return the data on the fullest node as a multiple of the mean, for one entry of `ways`."""
-        return self._choices.fullest_with(way)
-
     def to_frame(self) -> pd.DataFrame:
         """Return one row for each token assignment."""
         rows = []

@@ -12,7 +12,6 @@ lazy from matplotlib.axes import Axes
 
 from ...._base.mapping import without_none
 from ...._io.toml import comment, commented, toml
-from ....capacity import USLFit, fit_usl
 from ....capacity.load_curve import UTILISATION_AT_BOUND, stretch
 from ....display import Shown, axes, format_count, format_share, format_time
 from ....errors import InputError
@@ -113,15 +112,6 @@ class FittedNode(Shown):
     def __post_init__(self) -> None:
         if not self.load.measured.ok.any():
             raise InputError(f"the test shows no capacity ({self.load.counted}): fix the errors, and run it again")
-
-    @cached_property
-    def scaling(self) -> USLFit | None:
-        """Throughput over requests in flight; None if the concurrency hardly varied or there are too few points."""
-        usable_points = (self.load.in_flight >= 1) & (self.load.throughput > 0) & self.load._undisturbed
-        in_flight = self.load.in_flight[usable_points]
-        if len(in_flight) < 4 or in_flight.max() < 2 * in_flight.min():
-            return None
-        return fit_usl(in_flight, self.load.throughput[usable_points], unit="requests")
 
     @cached_property
     def _without_failures(self) -> FittedNode | None:

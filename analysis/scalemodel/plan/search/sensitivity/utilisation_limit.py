@@ -87,17 +87,6 @@ class Fullness(Shown):
     def _rule(self) -> str:
         return f"Keep mean utilisation below {format_share(self.utilisation)}" if self.highest_rate else "Infeasible"
 
-    @property
-    def alarm(self) -> str:
-        """The utilisation to alert on, and why latency is a late signal."""
-        if not self.highest_rate:
-            return "No alert threshold helps: change the design first."
-        idle_p99, loaded_p99 = self.p99(np.array([1.0, 0.9 * self.highest_rate]), lost=self.lost)
-        return (
-            f"Alert when the busiest node exceeds {format_share(self.busiest)} utilisation. Latency is a late signal: "
-            f"read p99 is {format_time(idle_p99)} when idle and {format_time(loaded_p99)} at 90% of that load."
-        )
-
     def to_frame(self) -> pd.DataFrame:
         """Return by mean utilisation: that of the busiest node, and the read p99 of typical keys and of the hottest.
 
