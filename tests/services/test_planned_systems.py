@@ -7,6 +7,7 @@ from wording import starts_with
 
 from scalemodel.plan import Plan
 from scalemodel.plan.questions.answer.tables import in_words
+from scalemodel.services.saturation import full_at
 
 
 def shop(risks=None, **store):
@@ -41,7 +42,7 @@ def test_an_overloaded_store_is_not_taken_for_one_without_replicas():
     answer = full.replace(**{"targets.tolerate": "zone"}).evaluate()
     assert starts_with(answer._finding, snapshot('Fails with one zone down: store "orders" is overloaded ({}'), "125%")
     assert advised_change(answer) == {"stores.orders.nodes": 33}
-    assert full._full_at("zone").load == pytest.approx(0.8, rel=1e-3)
+    assert full_at(full.system, ("zone",)).load == pytest.approx(0.8, rel=1e-3)
     assert full.replace(**{"targets.tolerate": "zone", **advised_change(answer)}).evaluate().holds
 
 

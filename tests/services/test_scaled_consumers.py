@@ -5,6 +5,7 @@ from verdicts import advised_change
 
 from scalemodel.plan import Plan
 from scalemodel.services import cross_check
+from scalemodel.services.saturation import full_at
 
 MAILER = {"nodes": 3, "workers": 4, "latency": "200 ms"}
 
@@ -52,7 +53,7 @@ def test_headroom_of_autoscaled_consumers_is_set_by_the_highest_load():
 
 
 def test_saturation_assumes_the_maximum_number_of_consumers():
-    assert emails({"max_replicas": 50})._full_at().load * 60 == pytest.approx(1000)
+    assert full_at(emails({"max_replicas": 50}).system).load * 60 == pytest.approx(1000)
 
 
 def test_the_simulation_scales_consumers_like_the_model():

@@ -8,6 +8,7 @@ from verdicts import advised_change, failure, missed_targets, note_texts, overlo
 
 from scalemodel.plan import Plan, read_plan
 from scalemodel.services import simulate
+from scalemodel.services.saturation import full_at
 from scalemodel.services.situations import situations
 from scalemodel.stores.kafka import Kafka
 from scalemodel.stores.kinesis import Kinesis
@@ -89,7 +90,7 @@ def test_partitions_are_a_limit():
 def test_retained_data_do_not_limit_throughput():
     full = plan(1_000, system="kafka", nodes=3, partitions=60, disk=1e12)
     assert disk_space(full.evaluate()) == pytest.approx((1_000 * 1000 * 7 * days + 60 * GiB) / 1e12)
-    assert full._full_at().component == "worker"
+    assert full_at(full.system).component == "worker"
 
 
 @pytest.mark.slow(after=1)

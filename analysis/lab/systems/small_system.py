@@ -23,6 +23,7 @@ from scalemodel.latency import Latency
 from scalemodel.plan import read_plan
 from scalemodel.plan.system_plan import SystemPlan
 from scalemodel.services.outages import after_outage
+from scalemodel.services.saturation import full_at
 from scalemodel.units import ms
 from scalemodel.workload import Zipf
 
@@ -157,7 +158,7 @@ async def _run(path: Path, services: Nodes, store: Nodes, caches: list[RedisCach
             seconds = components.loc[kind, f"lag_{'p50' if lag and name == 'median' else 'p99'}"] if lag else None
             seconds = float(plan.latency(kind).quantile(share)) if seconds is None else float(seconds)
             journal.predict(f"{kind}: {name}", seconds / ms, "ms", SHORT if name == "p99" else "")
-    full = plan._full_at()
+    full = full_at(plan.system)
     journal.findings.predict("A small system", "fails first", full.component)
     outage = after_outage(plan.system, "store", STALL, within=60.0, seeds=range(9), progress=False)
     back = outage.seconds("POST /order")

@@ -100,7 +100,6 @@ AURORA = Store(
         ),
     ),
     cpu=cpu_rule(146, 333, 3, "1.85 times PostgreSQL's cost; no benchmark on equal processors confirms it", ASSUMED),
-    grows_by="readers add read capacity only; for writes, use a larger writer",
     priced_by="instances, storage and I/O operations",
     fresh_reads="a read from the writer",
     also=("amazon aurora", "aws aurora", "aurora mysql", "aurora postgresql", "aurora postgres", "rds aurora"),

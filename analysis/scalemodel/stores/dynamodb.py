@@ -75,7 +75,6 @@ DYNAMODB = Store(
             "https://github.com/Netflix-Skunkworks/service-capacity-modeling/blob/main/service_capacity_modeling/models/org/netflix/ddb.py",
         ),
     ),
-    grows_by="automatic partition splits; a single item is limited to one partition's throughput",
     priced_by="read and write units, and storage",
     fresh_reads="a full read unit instead of half, and must go to the leader",
     also=("dynamo", "dynamo db", "ddb", "aws dynamodb", "amazon dynamodb"),

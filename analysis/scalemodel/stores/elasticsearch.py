@@ -138,7 +138,6 @@ ELASTICSEARCH = Store(
         INDEXING_SOURCE,
         write_per_kb=230,
     ),
-    grows_by="one node, as long as the index has more shard copies than nodes",
     priced_by="machines",
     fresh_reads="an index refresh, or a get by id",
     also=("elastic", "opensearch", "es"),

@@ -83,7 +83,6 @@ MEMCACHED = Store(
         *OBJECT_MEMORY_RULES,
     ),
     cpu=cpu_rule(46, 46, 0.3, "fitted to reads on 64 vCPU; writes and the cost per kB are assumed", DRAGONFLY_URL),
-    grows_by="one server, which starts empty; a hot key stays on one server",
     priced_by="machines",
     fresh_reads="nothing extra, because there is only one copy",
     also=("memcache",),

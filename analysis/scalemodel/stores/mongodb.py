@@ -110,7 +110,6 @@ MONGODB = Store(
     cpu=cpu_rule(
         200, 390, 3, "fitted to YCSB with 50% reads on 1 and 3 nodes; the cost per kB is assumed", BENCHANT_URL
     ),
-    grows_by="one shard (a replica set); secondaries add capacity only for stale reads",
     priced_by="machines",
     fresh_reads="read concern linearizable: a round trip from the primary to a majority",
     write_levels=FrozenMapping({"majority": "QUORUM"}),

@@ -49,7 +49,6 @@ SPANNER = Store(
         Rule("cluster.price", 7889.4, "$0.90 per node per hour in one region", PRICING_URL, "cluster.machine"),
         Rule("cluster.unit_prices", {"byte": 0.3e-9}, "USD per byte per month", PRICING_URL, "cluster.price"),
     ),
-    grows_by="one node; adds throughput and storage, but not for a single row",
     priced_by="nodes and storage",
     fresh_reads="a round trip to the split's leader (the default)",
     also=("google spanner", "cloud spanner", "google cloud spanner"),

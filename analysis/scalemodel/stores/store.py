@@ -28,8 +28,6 @@ class Store:
         The value of `system` in a plan file.
     title : str
     rules : tuple of Rule
-    grows_by : str
-        How the store scales out.
     priced_by : str
     fresh_reads : str
         The extra cost of a read that must see the latest write.
@@ -115,7 +113,6 @@ class Store:
     name: str
     title: str
     rules: tuple[Rule, ...]
-    grows_by: str
     priced_by: str
     fresh_reads: str
     also: tuple[str, ...] = ()

@@ -241,7 +241,9 @@ def test_paths_that_reach_different_limits_add_up(four_futures):
 def test_the_reservation_has_the_least_expected_cost():
     needed = np.array([[10, 10], [10, 11], [11, 12], [12, 13], [13, 15]])
     schedule = Schedule(outlook(UNDATED).model, chosen_paths((needed - 0.5) * PER_NODE / 10_000), 2)
-    assert [(size.nodes, cases) for size, cases in schedule.needed()] == [(11, 5), (12, 2), (13, 2), (15, 1)]
+    least_sizes, choices = schedule.least_sizes(range(2), schedule.sizes(0.5))
+    assert [size.nodes for size in least_sizes] == [11, 12, 13, 15]
+    assert np.bincount(choices.ravel()).tolist() == [5, 2, 2, 1]
     sizes = list(schedule.sizes(0.95))
     reservation = best_reservation(schedule, sizes, list(schedule.sizes(0.2)), sizes, sizes, 2.5)
     costs = {nodes: 200 * (nodes + 2.5 * np.maximum(needed - nodes, 0).mean()) for nodes in range(16)}
@@ -311,7 +313,7 @@ def test_the_highest_peak_of_the_last_year_is_compared_with_the_limit(tmp_path):
 def test_a_history_is_sized_for_the_95th_percentile_of_three_months_and_the_80th_of_all(tmp_path):
     plan = simple({"history": history_file(tmp_path, [8000] * 6)}, events={"Sale": {"times": 3, "in": "2 months"}})
     answer = plan.forecast()
-    assert answer._past_peaks == pytest.approx([8000] * 6)
+    assert answer._outlook.timeline.load.past_peaks == pytest.approx([8000] * 6)
     assert np.median(answer.paths, axis=0) == pytest.approx([8000] * 12, rel=0.002)
     future = plan_outlook(plan)
     model = future.ahead(future.model, 5 * MONTH)

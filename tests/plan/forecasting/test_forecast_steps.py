@@ -253,7 +253,7 @@ def test_a_history_above_the_limit_is_reported_and_its_spike_is_the_reason():
     plan = shared_plan(GROWING)
     answer = plan.forecast()
     evaluation = plan.evaluate()
-    assert answer._past_peaks[-1] > answer._numbers["limit"]
+    assert answer._outlook.timeline.load.past_peaks[-1] > answer._numbers["limit"]
     assert answer._numbers["exceeded_in"] == "2026-11"
     assert all("already exceeded in November 2026" in text for text in (answer.reasons[0], evaluation._finding))
     assert summary(evaluation, "").steps["reason"][-1] == snapshot("yearly spike in November")

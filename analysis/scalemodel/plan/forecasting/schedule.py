@@ -307,12 +307,6 @@ class Schedule:
     def _grow(self, levels: Floats, month: int) -> Grow:
         return partial(self.at, levels=levels, month=month)
 
-    def needed(self) -> list[tuple[Size, int]]:
-        """Return the sizes, each with the number of paths and months for which it is the least that is enough."""
-        known_sizes = list(self.sizes(0.5)) or [self.today]
-        sizes, choices = self.least_sizes(range(self.months), known_sizes)
-        return [(size, int((choices == index).sum())) for index, size in enumerate(sizes)]
-
     def least_sizes(self, months: range, known_sizes: Iterable[Size]) -> tuple[list[Size], Ints]:
         """Return some sizes, and for each path and each of some months the index of the least that is enough.
 

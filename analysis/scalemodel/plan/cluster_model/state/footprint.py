@@ -15,7 +15,7 @@ from ..design.design import Design
 from ..design.kept_imbalance import kept_imbalance
 from .cache_hits import CacheLoad, cache_hits, observed_hits
 from .connection_load import missing_connection_keys
-from .costs import costs_of, volume_cost
+from .costs import costs_of
 from .hot_keys import KnownKeys
 from .missed_reads import behind_caches
 from .resources import (
@@ -114,11 +114,6 @@ class Footprint:
         """The yearly cost by part."""
         hits = self.hits(self.workload.load.mean())
         return costs_of(self.design, self.workload, hits)
-
-    @property
-    def volumes(self) -> float:
-        """The yearly cost of network volumes for the data, on machines without local disks."""
-        return volume_cost(self.design, self.workload)
 
     @property
     def disks(self) -> float | None:
