@@ -310,7 +310,8 @@ def test_an_option_without_a_size_shows_the_figures_for_its_load():
     comparison = plan.compare(replicas=[2, 3], sized=True)
     cells = comparison.in_words.set_index("option")["replicas 2"]
     assert list(cells[["verdict", "headroom", "availability"]]) == ["fail", "–", "98.98%"]  # 0.9949²
-    assert comparison.options[0]._record.notes == ()
+    record = comparison.options[0]._record
+    assert [*record.sizing_notes, *record.evaluation._caveats.doubts, *record.model_notes] == []
 
 
 @pytest.mark.parametrize("p99", [0.0401, 0.041, 0.048, 0.08])

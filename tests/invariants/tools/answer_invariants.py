@@ -4,6 +4,7 @@ import re
 
 from plan_variants import NODE_FACTORS, passes, scaled_load
 
+from scalemodel.plan.wording.note import texts_of
 from scalemodel.plan.wording.text import money
 
 OTHER_COSTS = r"Of this,.*?\. |the table costs \S+ instead of"
@@ -75,7 +76,9 @@ def a_claim_about_sizes_is_true(answers):
     if resize is None or resize.disruption not in ("none", "resize") or not evaluation._decision.search.lasts_horizon:
         return
     column = answers.sized_column
-    texts = {"evaluate": str(evaluation), "compare --sized": " ".join([column.note, *column._record.notes])}
+    record = column._record
+    notes = [*record.sizing_notes, *texts_of([*record.evaluation._caveats.doubts, *record.model_notes])]
+    texts = {"evaluate": str(evaluation), "compare --sized": " ".join([column.note, *notes])}
     texts |= {command: answer.decision for command, answer in answers.questions.items()}
     if answers.is_thorough:
         texts["sensitivity"] = answers.plan.sensitivity()._notes[0]

@@ -151,11 +151,12 @@ def test_a_new_observation_calibrates_the_design_as_read():
 
 def test_another_store_keeps_only_the_data():
     plan = plan_of(POSTGRESQL, workload={"data": None}, observed={"disk": "900 GB"})
-    option = plan.compare(system=["postgresql", "mysql"]).options[1]
+    comparison = plan.compare(system=["postgresql", "mysql"])
+    option = comparison.options[1]
     assert [correction.resource for correction in corrections_of(option.plan)] == ["disk"]
     assert state_of(option.plan).resources["disk space"] == pytest.approx(0.45)
     assert cpu_of(option.plan) == pytest.approx(0.153 / 2, abs=0.001)
-    assert any("the measured store was postgresql" in note for note in option._record.notes)
+    assert any("the measured store was postgresql" in note for note in comparison.notes)
 
 
 def test_a_change_that_states_the_capacity_replaces_the_observed_cpu():

@@ -83,7 +83,7 @@ def test_an_uncertain_ingest_reaches_the_disks():
     ingest = {"p5": 5e6, "p50": 1e7, "p95": 2e7}
     plan = Plan.of(workload={"ingest": ingest, "retention": days}, cluster=CLUSTER)
     scenarios = Scenarios.of(plan, 200, 0)
-    assert scenarios.data == pytest.approx(scenarios.drawn["workload.ingest"] / 1e7, rel=1e-4)
+    assert scenarios._relative_disk_use == pytest.approx(scenarios.drawn["workload.ingest"] / 1e7, rel=1e-4)
 
 
 @pytest.mark.parametrize("line", ["data = 900", "ingest = 30", "retention = 7", 'compression = "40%"'])

@@ -8,7 +8,6 @@ from typing import Any
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
-from ...._base.arrays import Floats
 from ...._base.forwarded import forwarded
 from ....display import Shown, band
 from ...file.descriptions.cluster_description import ClusterDescription
