@@ -81,7 +81,7 @@ def test_the_recovery_target_limits_the_acceptable_settings():
     plan = cluster(attempts=2, budget="tokens").replace(**{"targets.recovery": 11.0})
     assert list(plan.recovery().change) == ["clients.max_concurrent"]
     hasty = plan.replace(**{"targets.recovery": 2.0})
-    assert (hasty.recovery()._analysis.best_setting, hasty.recovery().change) == (
+    assert (hasty.recovery()._analysis.best, hasty.recovery().change) == (
         None,
         advised_change(hasty.evaluate()),
     )

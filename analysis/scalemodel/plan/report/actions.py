@@ -207,7 +207,7 @@ def _recovery(analysis: RecoveryAnalysis, _: str) -> Action | None:
     if analysis.is_overloaded or analysis.recovers_in_time:
         return None
     reason = f"The cluster {no_recovery_clause(analysis)} from a {format_time(analysis.outage)} outage."
-    if (setting := analysis.best_setting) is None:
+    if (setting := analysis.best) is None:
         return Action(Urgency.UPTIME, "Prepare to shed load after an outage.", reason)
     return Action(Urgency.UPTIME, f"Use {setting.words} in the clients{_resize_clause(analysis)}.", reason)
 

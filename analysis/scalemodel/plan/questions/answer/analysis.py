@@ -1,5 +1,6 @@
 """The base classes of the analyses. An analysis has the figures and the choices of a question, and no sentences."""
 
+from abc import abstractmethod
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property
@@ -203,6 +204,25 @@ class SubjectAnalysis(Analysis):
         for default in self.decision.relevant_variations:
             if estimate := shortfall(default, changed_design, outcome=FALLS_SHORT, decides="answer"):
                 yield estimate
+
+
+class ChoiceAnalysis[Choice](SubjectAnalysis):
+    """The analysis of a question that picks one of several choices, and proposes the change that leads to it."""
+
+    @property
+    @abstractmethod
+    def _choice_and_fix(self) -> tuple[Choice, Fix[ClusterModel] | None]:
+        """The results of `best` and `proposed_fix`, which one search finds."""
+
+    @property
+    def best(self) -> Choice:
+        """The recommended choice, or else the one that the answer discusses."""
+        return self._choice_and_fix[0]
+
+    @property
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
+        """The change that applies the recommended choice, or None if no change is recommended."""
+        return self._choice_and_fix[1]
 
 
 class WholePlanAnalysis(SubjectAnalysis):

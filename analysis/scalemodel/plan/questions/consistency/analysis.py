@@ -10,7 +10,7 @@ from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
 from ...cluster_model.state.consistency import level_name, waits_of
 from ...cluster_model.state.guarantees import FRESH, FRESH_IN_REGION, Advantage, survival_advantages, write_advantages
-from ..answer.analysis import SubjectAnalysis
+from ..answer.analysis import ChoiceAnalysis
 from ..answer.used_defaults import concerns
 from .levels import ConsistencyOption, own_guarantees, replicas_at_risk, stale_reads_clause
 
@@ -19,7 +19,7 @@ MAX_LATENCY_RATIO = 0.98
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class LevelAnalysis(SubjectAnalysis):
+class LevelAnalysis(ChoiceAnalysis[ConsistencyOption]):
     """The figures of `ConsistencyChoice`. The first of the `levels` is the plan's."""
 
     levels: tuple[ConsistencyOption, ...]
@@ -108,16 +108,6 @@ class LevelAnalysis(SubjectAnalysis):
                 if waits_of(level.design) == waits_of(fix.model.design):
                     return level, fix
         return self.current, None
-
-    @property
-    def best(self) -> ConsistencyOption:
-        """The recommended choice. It is the plan's, unless another one is clearly faster or fixes the plan."""
-        return self._choice_and_fix[0]
-
-    @property
-    def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The change to the recommended level."""
-        return self._choice_and_fix[1]
 
     @property
     def fix_with_guarantees(self) -> Fix[ClusterModel] | None:

@@ -64,15 +64,13 @@ class HotKeys(Result):
     def _numbers(self) -> Mapping[str, Any]:
         """Utilisations as shares of a node's capacity, and rates in requests per second."""
         analysis = self._analysis
-        utilisation_with_remedy = (
-            None if analysis.best_remedy is None else self.ways[analysis.best_remedy].utilisation.median
-        )
+        utilisation_with_remedy = None if analysis.best is None else self.ways[analysis.best].utilisation.median
         return {
             "hottest_key_rate": analysis.key_rates[0],
             "hottest_key_utilisation": analysis.key_utilisations[0],
             "pieces": self.pieces,
             "busiest_utilisation": self.ways[AS_PLANNED].utilisation.median,
-            "remedy": analysis.best_remedy,
+            "remedy": analysis.best,
             "busiest_utilisation_with_it": utilisation_with_remedy,
         }
 

@@ -22,7 +22,7 @@ from ...cluster_model.moves.sizes import hottest_key
 from ...cluster_model.state.guarantees import STALE_READS
 from ...cluster_model.state.state import Model, State
 from ...cluster_model.wording.wording import MIN_HOT_KEY_SHARE
-from ..answer.analysis import SubjectAnalysis, as_planned_with
+from ..answer.analysis import ChoiceAnalysis, as_planned_with
 from ..answer.subject_search import nodes_alone
 
 MAX_KEYS_SHOWN = 10
@@ -45,7 +45,7 @@ class HottestKey(NamedTuple):
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class HotKeyAnalysis(SubjectAnalysis):
+class HotKeyAnalysis(ChoiceAnalysis[str | None]):
     """The calculations behind `HotKeys`. `cached_keys` is the number of hot keys that a cache would hold."""
 
     cached_keys: int
@@ -185,16 +185,6 @@ class HotKeyAnalysis(SubjectAnalysis):
         return next(iter(self._helpful_remedies), None), None
 
     @property
-    def best_remedy(self) -> str | None:
-        """The recommended remedy, or else the first that clearly lowers the load of the busiest node."""
-        return self._choice_and_fix[0]
-
-    @property
-    def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The change to the plan that applies the recommended remedy, or None if no remedy is recommended."""
-        return self._choice_and_fix[1]
-
-    @property
     def remedy_adds_cache(self) -> bool:
         """Whether the best remedy is a cache of the hottest keys, which each client keeps."""
         return self.plan.design.cache not in self.caches
@@ -202,4 +192,4 @@ class HotKeyAnalysis(SubjectAnalysis):
     @property
     def caches(self) -> tuple[Cache | None, ...]:
         """The cache of the design with the best remedy."""
-        return () if self.best_remedy is None else (self.states_by_remedy[self.best_remedy].model.design.cache,)
+        return () if self.best is None else (self.states_by_remedy[self.best].model.design.cache,)

@@ -23,7 +23,7 @@ from ...cluster_model.state.state import Model
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...wording.text import counted
 from ..answer.advice import AnswerWording, change_gist, resize_clause, verdict_gist
-from ..answer.analysis import SubjectAnalysis
+from ..answer.analysis import ChoiceAnalysis
 from ..answer.answer_estimates import Gist
 from ..answer.base_result import Result
 from ..answer.figure import Figure
@@ -43,7 +43,7 @@ COLUMN_NAMES = {
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class QuorumAnalysis(SubjectAnalysis):
+class QuorumAnalysis(ChoiceAnalysis[Way]):
     """The figures of `QuorumChoice`. `older` is the relative capacity of an older node."""
 
     older: float
@@ -135,11 +135,6 @@ class QuorumAnalysis(SubjectAnalysis):
             if fix := self.checked_fix(change):
                 return way, fix
         return majority, None
-
-    @property
-    def best(self) -> Way:
-        """The recommended quorum system."""
-        return self._choice_and_fix[0]
 
     @property
     def older_zone_rate(self) -> float:

@@ -64,13 +64,13 @@ class RecoveryByClients(Result):
     def _numbers(self) -> Mapping[str, Any]:
         """The recovery time in seconds, and the highest utilisation at which the cluster recovers."""
         analysis = self._analysis
-        best_name = AS_PLANNED if analysis.best_setting is None else analysis.best_setting.words
+        best_name = AS_PLANNED if analysis.best is None else analysis.best.words
         max_utilisations = analysis.comparison.highest_loads
         return {
             "recovery": analysis.recovery_seconds,
             "utilisation": analysis.comparison.load,
             "highest_utilisation": max_utilisations[AS_PLANNED],
-            "change": {} if analysis.best_setting is None else self.change,
+            "change": {} if analysis.best is None else self.change,
             "recovery_with_change": analysis.comparison.recoveries[best_name].seconds,
             "highest_utilisation_with_change": max_utilisations[best_name],
         }

@@ -27,7 +27,7 @@ from ...cluster_model.design.clients import (
     rounded_arguments,
 )
 from ...cluster_model.model import ClusterModel
-from ..answer.analysis import SubjectAnalysis
+from ..answer.analysis import ChoiceAnalysis
 
 AS_PLANNED = "as planned"
 
@@ -50,7 +50,7 @@ class Change(NamedTuple):
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class RecoveryAnalysis(SubjectAnalysis):
+class RecoveryAnalysis(ChoiceAnalysis[Change | None]):
     """The calculations behind `RecoveryByClients`, for an outage that lasts `outage` seconds."""
 
     outage: float
@@ -175,13 +175,3 @@ class RecoveryAnalysis(SubjectAnalysis):
             if fix := self.checked_fix(KeyChange(CLIENT_SETTINGS, setting.words, change, setting.drawback)):
                 return setting, fix
         return None, None
-
-    @property
-    def best_setting(self) -> Change | None:
-        """The recommended setting. None if none is needed, or if the plan misses a target with each of them."""
-        return self._choice_and_fix[0]
-
-    @property
-    def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The change to the plan that applies the recommended setting."""
-        return self._choice_and_fix[1]

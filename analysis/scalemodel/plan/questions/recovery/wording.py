@@ -20,7 +20,7 @@ def headline(analysis: RecoveryAnalysis) -> str:
     if analysis.recovers_in_time:
         return f"The cluster recovers {outage}: {_restoration_clause(analysis.recovery_seconds)}"
     failure = f"The cluster {no_recovery_clause(analysis)} {outage}"
-    if (setting := analysis.best_setting) is None:
+    if (setting := analysis.best) is None:
         return failure if analysis.helpful_settings else f"{failure}, and no client setting fixes that"
     advice = f"Use {setting.words}, so that {_restoration_clause(analysis.recovery_seconds_with(setting))}"
     if node_count := node_count_text(analysis):
@@ -46,7 +46,7 @@ def findings(analysis: RecoveryAnalysis) -> tuple[str, ...]:
     cause = _cause_text(analysis)
     limit = _utilisation_limit_text(analysis)
     rejected_setting = ""
-    if analysis.helpful_settings and analysis.best_setting is None:
+    if analysis.helpful_settings and analysis.best is None:
         setting = analysis.helpful_settings[0]
         rejected_setting = f"With {setting.words}, the cluster would recover but miss other targets."
     omission = ""
