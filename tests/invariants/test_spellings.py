@@ -15,10 +15,10 @@ from scalemodel.cli import main
 from scalemodel.cli.plan_values import value_to_set
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan, read_plan
-from scalemodel.plan.file import PlanTables
 from scalemodel.plan.file.inputs import normalise
 from scalemodel.plan.file.inputs.differences import differences, inputs_of
 from scalemodel.plan.file.inputs.editing import edited, has_value
+from scalemodel.plan.file.tables.cluster_tables import PlanTables
 from scalemodel.plan.file.tables.system_tables import SystemTables
 from scalemodel.plan.file.tables.values import Bandwidth, BytePrice, Throughput, WholeNumber
 from scalemodel.plan.search.comparison.varied_values import parsed_value

@@ -16,11 +16,12 @@ from write_keys import PAGE
 from scalemodel.errors import BAD_INPUT
 from scalemodel.placement import SCHEMES, PartitionTable, scheme_options
 from scalemodel.plan import Plan
-from scalemodel.plan.file import PlanTables, models_in
 from scalemodel.plan.file.schema import SCHEMA
 from scalemodel.plan.file.tables.amounts import KEY_AMOUNTS
 from scalemodel.plan.file.tables.cluster import PlacementTable
+from scalemodel.plan.file.tables.cluster_tables import PlanTables
 from scalemodel.plan.file.tables.components import CallTable, ScaleTable
+from scalemodel.plan.file.tables.errors import models_in
 from scalemodel.plan.file.tables.latency import DISTRIBUTIONS, DistributionTable
 from scalemodel.plan.file.tables.names import KEY_ALIASES, TABLE_ALIASES, canonical_key
 from scalemodel.plan.file.tables.system_tables import SystemTables

@@ -23,7 +23,8 @@ from stored.releases import COMMITS
 
 from scalemodel.cli.first_plan import EXAMPLES
 from scalemodel.plan import read_plan
-from scalemodel.plan.file import PlanTables, models_in
+from scalemodel.plan.file.tables.cluster_tables import PlanTables
+from scalemodel.plan.file.tables.errors import models_in
 from scalemodel.plan.report.notebooks import originals
 
 PYPROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))

@@ -8,7 +8,8 @@ from write_keys import NEUTRAL_OPTIONS, READERS
 
 from scalemodel.placement.schemes import SCHEMES, scheme_options
 from scalemodel.plan import Plan, export
-from scalemodel.plan.file import PlanTables, models_in
+from scalemodel.plan.file.tables.cluster_tables import PlanTables
+from scalemodel.plan.file.tables.errors import models_in
 from scalemodel.plan.file.tables.names import canonical_key
 
 SMALL = {

@@ -7,7 +7,7 @@ from generated import PART
 from pydantic import TypeAdapter
 from write_stores import DEFAULTS_FILE, NAMES_FILE, PAGES, all_rules, defaults_csv, names_csv, toml_line, written
 
-from scalemodel.plan.file import read_tables
+from scalemodel.plan.file.inputs.reading import read_tables
 from scalemodel.plan.file.tables.cluster import TrafficPrices
 from scalemodel.stores import STORES, all_stores, store_of
 

@@ -2,7 +2,8 @@
 
 from pydantic import BaseModel
 
-from scalemodel.plan.file import PlanTables, models_in
+from scalemodel.plan.file.tables.cluster_tables import PlanTables
+from scalemodel.plan.file.tables.errors import models_in
 from scalemodel.stores import STORES
 
 from .cells import default_text

@@ -10,9 +10,9 @@ from generated import DOCS
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
-from scalemodel.plan.file import models_in
 from scalemodel.plan.file.schema import key_comments
 from scalemodel.plan.file.tables.cluster import BOUNDARIES
+from scalemodel.plan.file.tables.errors import models_in
 from scalemodel.plan.file.tables.values import key_of
 
 from .cells import SHARED_TABLES, code_list, field_default_text, type_text, value_text

@@ -4,7 +4,6 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import MISSING, fields
 
 from scalemodel.failures import FAILOVERS_PER_YEAR, USUAL_ZONE
-from scalemodel.plan.file import models_in
 from scalemodel.plan.file.tables.components import (
     CacheComponentTable,
     CallTable,
@@ -13,6 +12,7 @@ from scalemodel.plan.file.tables.components import (
     ScaleTable,
     ServiceTable,
 )
+from scalemodel.plan.file.tables.errors import models_in
 from scalemodel.plan.file.tables.system_tables import SERVICE_NODE_DOWN, RequestTable, SystemTables
 from scalemodel.plan.file.tables.vendor_queues import VENDOR_KEYS, VendorQueueTable
 from scalemodel.stores import QUEUES

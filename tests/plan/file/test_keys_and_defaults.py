@@ -9,8 +9,8 @@ from small_plans import GOOD, even, orders, read
 from wording import says
 
 from scalemodel.plan import Plan, interactive, read_plan
-from scalemodel.plan.file.inputs.defaults import fill_in, machines
-from scalemodel.plan.machines.price_list import BUILT_IN_LIST
+from scalemodel.plan.file.inputs.defaults import fill_in
+from scalemodel.plan.machines.price_list import BUILT_IN_LIST, machines
 from scalemodel.plan.report.page import page
 from scalemodel.stores import STORES
 from scalemodel.workload import Zipf

@@ -17,7 +17,7 @@ from scalemodel.cli import main
 from scalemodel.latency import Exponential
 from scalemodel.measured import Measurement
 from scalemodel.plan import fit_plan, read_plan, simulate_scenarios
-from scalemodel.plan.fitting.cluster import zipf_exponent
+from scalemodel.plan.questions.load_tests.fitted_popularity import zipf_exponent
 from scalemodel.workload import ConstantLoad, Trace, Zipf
 
 

@@ -9,7 +9,6 @@ from ...measured.load import MeasuredLoad
 from ...workload import Trace
 from ..file.inputs.normalise import model_of, with_base_units
 from ..plan import Plan
-from ..questions.load_tests.fitted_popularity import zipf_exponent
 from ..questions.load_tests.measured_node import FittedNode
 
 
@@ -91,6 +90,3 @@ def fit_plan(
     nodes = _check.whole(nodes, "nodes", 1)
     operations = _check.positive(operations, "operations", " of node operations per request")
     return Fitted(load=MeasuredLoad(measured, reads), nodes=nodes, operations=operations, trace=trace)
-
-
-__all__ = ["Fitted", "fit_plan", "zipf_exponent"]

@@ -9,9 +9,9 @@ from typing import Any
 from ..._io.file_lists import existing_files
 from ..._io.files import read_toml
 from ..._io.toml import printable
-from ..file import read_tables
 from ..file.descriptions.observed_drift import HISTORY_KEYS
 from ..file.inputs.differences import KeyValue, differences, flattened, value_text
+from ..file.inputs.reading import read_tables
 from ..infrastructure.documents import is_infrastructure_file
 from .targets import ChangedValue
 

@@ -16,14 +16,12 @@ from ....stores.systems import listed_rules, provider_failover, provider_reserve
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.node import Node
 from ...machines.managed_machines import system_machine
-from ...machines.price_list import VOLUME_PRICE, Machine, machines, memory_price
+from ...machines.price_list import VOLUME_PRICE, Machine, machines
 from ...quantity import quantity
 from ...wording.note import Note, assumed
 from ...wording.text import per_year
 from ..tables.round_trips import SOURCE, default_round_trips
 from .level_words import with_common_levels
-
-__all__ = ["Assumption", "Machine", "fill_in", "machines", "memory_price"]
 
 
 class Assumption(NamedTuple):

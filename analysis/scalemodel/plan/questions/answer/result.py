@@ -13,7 +13,6 @@ from ...._base.scalar_arguments import scalar_parameters, with_plain_scalars
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...wording.text import sentence
 from .advice import AnswerWording
-from .advice import Reminder as Reminder  # pickles name this module
 from .analysis import Analysis
 from .answer_estimates import Gist
 from .base_result import Result
@@ -119,6 +118,3 @@ class DoesNotApply(Result):
     def table(self) -> NotApplicable:
         """An empty placeholder."""
         return NotApplicable()
-
-
-__all__ = ["DoesNotApply", "Result", "question"]

@@ -16,7 +16,6 @@ from ..answer.figure import Figure, from_analysis
 from ..answer.result import DoesNotApply, question
 from ..answer.tables import TitledTable
 from .analysis import FASTER_REPAIR, LossAnalysis
-from .analysis import Countermeasure as Countermeasure  # pickles name this module
 from .chart import draw_losses
 from .wording import WORDING, measure_label
 

@@ -22,7 +22,6 @@ from ..answer.figure import Figure, from_analysis
 from ..answer.result import question
 from ..answer.tables import NotApplicable, in_words
 from .analysis import HeadroomAnalysis
-from .analysis import HeadroomRow as HeadroomRow  # pickles name this module
 from .chart import draw_latency_by_load, draw_limits
 from .wording import WORDING, beyond_clause
 

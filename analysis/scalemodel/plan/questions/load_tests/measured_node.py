@@ -26,10 +26,10 @@ from ....units import days
 from ....workload import Trace
 from ...cluster_model.guesses import MIN_SLOWER_REQUESTS, USUAL_DAILY_PEAK
 from ...cluster_model.state.state import Model, p99_seconds
-from ...file import PlanTables
 from ...file.inputs.defaults import fill_in
 from ...file.inputs.lower_bound import BOUND_KEY
 from ...file.tables.amounts import MULTIPLE
+from ...file.tables.cluster_tables import PlanTables
 from ...file.tables.values import MAX_LOAD_MULTIPLE
 from .fitted_contention import (
     MAX_STEP_UTILISATION,

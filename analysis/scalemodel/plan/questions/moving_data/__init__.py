@@ -18,7 +18,6 @@ from ..answer.figure import Figure
 from ..answer.result import DoesNotApply, question
 from ..answer.tables import ExtraTable, NotApplicable
 from .analysis import DEFAULT_BANDWIDTH, CopyingAnalysis
-from .analysis import Copying as Copying  # pickles name this module
 from .chart import draw_copying_times, draw_disk_use
 from .wording import WORDING
 

@@ -20,7 +20,6 @@ from ..answer.figure import Figure
 from ..answer.result import DoesNotApply, question
 from ..answer.tables import TitledTable, with_target_column
 from .analysis import AS_PLANNED, RecoveryAnalysis
-from .analysis import Change as Change  # pickles name this module
 from .chart import draw_recoveries
 from .wording import WORDING
 
