@@ -40,7 +40,7 @@ from .display.chart import overview
 from .display.resource_use import ResourceUse, cluster_uses
 from .display.wording import change_text
 from .estimates.confidence import placement_note
-from .json_fields import finite
+from .json_fields import finite, finite_row
 from .verdict import Verdict
 from .verdict_parts import shows_options
 lazy from .scenarios.odds import Odds
@@ -229,7 +229,7 @@ class Evaluation(Verdict[ClusterModel]):
         size = {"nodes": design and design.nodes, "replicas": design and design.replicas}
         return answer | {
             "advice": size | answer["advice"],
-            "situations": [{name: finite(value) for name, value in row.items()} for row in self._situations()],
+            "situations": [finite_row(row) for row in self._situations()],
             "resources": self.resources.to_rows(),
             "warnings": texts_of(of_kind(notes, *WARNING_KINDS)),
             "unchecked_resources": list(self.model.unchecked),

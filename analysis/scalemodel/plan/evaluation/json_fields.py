@@ -17,6 +17,11 @@ def finite(value: Any) -> Any:
     return None if isinstance(value, float) and not math.isfinite(value) else value
 
 
+def finite_row(row: dict[str, Any]) -> dict[str, Any]:
+    """Return a row with None for each infinite or unknown number."""
+    return {name: finite(value) for name, value in row.items()}
+
+
 def check_fields(decision: Decision[Any], check: Check) -> dict[str, Any]:
     """Return a check as plain values. `met` is None where the target does not apply or cannot be checked."""
     target = check.target

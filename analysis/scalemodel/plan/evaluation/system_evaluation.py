@@ -39,7 +39,7 @@ from .decision import Decision
 from .display.call_graph import draw
 from .display.resource_use import ResourceUse, Use
 from .display.table import TableEntry, text_of
-from .json_fields import finite
+from .json_fields import finite, finite_row
 from .system_caveats import SystemCaveats
 from .system_decision import SystemDecision, corrected_rebuild
 from .verdict import Verdict
@@ -273,8 +273,8 @@ class SystemEvaluation(Verdict[SystemModel]):
                 }
                 for situation in situations(self.system)
             ],
-            "requests": [{key: finite(value) for key, value in row.items()} for row in self._requests()],
-            "components": [{key: finite(value) for key, value in row.items()} for row in self._components()],
+            "requests": [finite_row(row) for row in self._requests()],
+            "components": [finite_row(row) for row in self._components()],
             "resources": self.resources.to_rows(),
             "cost_by_component": {
                 name: {"cost": None if "nodes" in bill.unpriced else bill.total, **bill.to_dict()}

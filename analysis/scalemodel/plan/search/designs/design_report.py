@@ -17,7 +17,7 @@ from ...cluster_model.wording.bill_wording import basis_text
 from ...cluster_model.wording.notes import billing_notes, hit_ratio_note
 from ...evaluation.display.wording import keys_text
 from ...evaluation.estimates.estimate_wording import estimate_sentence, state_clause
-from ...evaluation.json_fields import finite
+from ...evaluation.json_fields import finite_row
 from ...evaluation.verdict_parts import lower_bound_text
 from ...forecasting.wording import horizon_of
 from ...wording.note import Note, of_kind, summary_texts, texts_of, updated
@@ -167,12 +167,12 @@ class DesignReport(ABC):
             fields |= {} if self.leader.probability is None else {"kept": self.leader.probability}
         rows = self.table_rows[1:] if self.is_of_one_design else self.rows
         empty_row = dict.fromkeys(name for row in rows for name in row)
-        rows = [_json_row(empty_row | row) for row in rows]
+        rows = [finite_row(empty_row | row) for row in rows]
         for row, design in zip(rows, self.row_designs, strict=False):
             row |= _proposal_fields(design) if design.passes else {}
         winner = self.winner
         fields |= {"title": self.title, "found": winner is not None, "confirmed": bool(winner and winner.confirmed)}
-        return fields | _proposal_fields(winner) | {"designs": rows, "now": _json_row(self.table_rows[0])}
+        return fields | _proposal_fields(winner) | {"designs": rows, "now": finite_row(self.table_rows[0])}
 
     def text(self) -> str:
         """Lay out the decision, the change, the warnings, the table and the notes for a terminal."""
@@ -302,11 +302,6 @@ def _proposal_fields(design: SizedDesign | None) -> dict[str, Any]:
     if design is None:
         return {"change": {}, "cost": None, "tradeoffs": []}
     return {"change": dict(design.proposal.change), "cost": design.model.cost, "tradeoffs": tradeoffs(design.fix)}
-
-
-def _json_row(row: Row) -> dict[str, Any]:
-    """Return a row for JSON, in which infinite and missing numbers are null."""
-    return {name: finite(value) for name, value in row.items()}
 
 
 def _tradeoff_text(design: SizedDesign) -> str:

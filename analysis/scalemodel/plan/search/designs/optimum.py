@@ -10,7 +10,6 @@ from typing import Any, cast
 
 lazy from matplotlib.axes import Axes
 
-from ...._base import check as _check
 from ...._planner.moves import VOLUME, MoveChoice
 from ...._planner.rule import MACHINE_MOVE_NAMES
 from ....errors import InputError
@@ -162,7 +161,6 @@ def optimize_machines(plan: BaseDescription, objective: str = "cost", confidence
 
 
 def _optimum(search: ClusterSearch, objective: str) -> Designs:
-    _check.one_of(objective, "the objective", ("cost", "nodes"))
     if objective == "cost" and search.decision.cost is None:
         raise InputError("the cost is unknown: set cluster.price or cluster.machine, or use --objective nodes")
     search = replace(search, objective=objective)
