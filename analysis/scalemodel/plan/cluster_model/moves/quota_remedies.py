@@ -67,15 +67,11 @@ def raised_quotas(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
     defaults = {quota.key: quota.default for quota in quotas_of(design.placing.system)}
     maxima[DATABASE_QUOTA] = design.placing.max_data or math.inf
     for key, limit in quota_limits(design).items():
-        need = _need(cluster, key) / (1.0 if key in STATIC_QUOTAS else cluster.limits.quota or 1.0)
+        amount = cluster.model.amounts.get(key, 0.0)  # a rate is that of the highest load, which can be an event
+        need = amount / (1.0 if key in STATIC_QUOTAS else cluster.limits.quota or 1.0)
         is_raisable = key in maxima and (key not in STATIC_QUOTAS or limit == defaults[key])
-        if is_raisable and limit < need and _need(cluster, key) <= maxima[key]:
+        if is_raisable and limit < need and amount <= maxima[key]:
             yield _raised(key, need, maxima[key])
-
-
-def _need(cluster: MeasuredCluster, key: str) -> float:
-    """Return what counts against a quota. A rate is that of the highest load, which can be an event."""
-    return cluster.model.amounts.get(key, 0.0)
 
 
 def higher_quota(key: str, need: float, maximum: float) -> tuple[int, str]:
