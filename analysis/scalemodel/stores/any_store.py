@@ -58,7 +58,6 @@ CUSTOM = Store(
         ),
         AWS_TRAFFIC_RULE,
     ),
-    priced_by="machines",
     fresh_reads="overlapping read and write quorums",
     also=("riak", "voldemort", "a store that the plan describes"),
 )

@@ -177,7 +177,6 @@ CASSANDRA = Store(
     cpu=cpu_rule(
         190, 225, 3, "fitted to YCSB with 50% reads on 1 to 9 nodes; the cost per kB is assumed", BENCHANT_URL
     ),
-    priced_by="machines",
     fresh_reads="overlapping read and write levels, such as QUORUM for both",
     also=("apache cassandra", "cassandra db", "c*", "datastax", "dse"),
     min_machine=MinMachine(2, 8 * GB, 'Apache Cassandra documentation, "Hardware Choices"'),
@@ -206,7 +205,6 @@ SCYLLADB = Store(
     ),
     cpu=cpu_rule(24, 45, 3, "fitted to the vendor's tests on local NVMe; the cost per kB is assumed", SCYLLA_TESTS_URL),
     cpu_on_volumes=cpu_rule(205, 195, 3, "fitted to YCSB on small machines with network volumes", BENCHANT_URL),
-    priced_by="machines",
     fresh_reads="overlapping read and write levels, such as QUORUM for both",
     also=("scylla",),
     min_machine=MinMachine(2, 8 * GB, "an assumption: that of Cassandra"),

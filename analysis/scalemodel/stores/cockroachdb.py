@@ -60,7 +60,6 @@ COCKROACHDB = Store(
         *LOG_STRUCTURED_RULES,
     ),
     cpu=cpu_rule(400, 425, 3, "fitted to sysbench and to YCSB; the cost per kB is assumed", PERFORMANCE_DOCS),
-    priced_by="machines",
     fresh_reads="nothing extra, because the leaseholder has the latest write",
     follower_read_age=FOLLOWER_READ_AGE,
     also=("cockroach", "crdb", "yugabytedb", "yugabyte"),

@@ -138,7 +138,6 @@ ELASTICSEARCH = Store(
         INDEXING_SOURCE,
         write_per_kb=230,
     ),
-    priced_by="machines",
     fresh_reads="an index refresh, or a get by id",
     also=("elastic", "opensearch", "es"),
     min_machine=MinMachine(2, 8 * GB, '"Elasticsearch: The Definitive Guide", "Hardware"'),

@@ -106,7 +106,6 @@ ETCD = Store(
     cpu=cpu_rule(
         160, 160, 3, "50,104 writes per second on 8 vCPU; reads and the cost per kB are assumed", PERFORMANCE_DOCS
     ),
-    priced_by="machines",
     fresh_reads="a round trip from the leader to a majority (the default)",
     quotas=(Quota("max_item", 1.5 * MiB, "Raise --max-request-bytes", LIMITS_DOCS),),
     min_machine=MinMachine(2, 8 * GB, 'etcd, "Hardware recommendations": the smallest example'),

@@ -148,7 +148,6 @@ KAFKA = Store(
         Rule("placement.max_fill", MAX_FILL, "disks hold the retained messages and keep 20% free", SIZING_SOURCE),
     ),
     cpu=CPU,
-    priced_by="machines",
     fresh_reads="nothing extra, because consumers see only messages that all in-sync replicas have",
     write_levels=FrozenMapping({"acks=1": 1, **dict.fromkeys(ACKS_ALL_WORDS, "IN_SYNC")}),
     also=("apache kafka", "confluent"),

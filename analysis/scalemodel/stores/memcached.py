@@ -83,7 +83,6 @@ MEMCACHED = Store(
         *OBJECT_MEMORY_RULES,
     ),
     cpu=cpu_rule(46, 46, 0.3, "fitted to reads on 64 vCPU; writes and the cost per kB are assumed", DRAGONFLY_URL),
-    priced_by="machines",
     fresh_reads="nothing extra, because there is only one copy",
     also=("memcache",),
     quotas=(Quota("max_item", 2**20, "Raise it with memcached -I", MANUAL_URL),),

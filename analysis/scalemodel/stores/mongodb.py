@@ -110,7 +110,6 @@ MONGODB = Store(
     cpu=cpu_rule(
         200, 390, 3, "fitted to YCSB with 50% reads on 1 and 3 nodes; the cost per kB is assumed", BENCHANT_URL
     ),
-    priced_by="machines",
     fresh_reads="read concern linearizable: a round trip from the primary to a majority",
     write_levels=FrozenMapping({"majority": "QUORUM"}),
     ships_after_apply=True,

@@ -113,8 +113,8 @@ class Store:
     name: str
     title: str
     rules: tuple[Rule, ...]
-    priced_by: str
     fresh_reads: str
+    priced_by: str = "machines"
     also: tuple[str, ...] = ()
     in_each_region: bool = True
     cpu: Rule | None = None
