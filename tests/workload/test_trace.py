@@ -421,12 +421,25 @@ def test_take_renumbers_the_objects():
     assert trace.title == "Trace: 5 requests for 3 objects, 6 B"
 
 
-@pytest.mark.parametrize(("name", "value"), [("size_kb", None), ("size_kb", np.nan), ("value_len", np.nan)])
-def test_an_empty_doubtful_column_gives_no_objects_of_one_byte(name, value):
-    log = pd.DataFrame({"key": ["a", "a"], name: [value, value]})
-    with pytest.warns(UserWarning, match="is not read as the sizes: it has no values"):
-        assert Trace(log).sizes is None
-    assert Trace(log.assign(**{name: [4, np.nan]})).sizes is not None
+@pytest.mark.parametrize(
+    ("name", "value"), [("size_kb", None), ("size_kb", np.nan), ("value_len", np.nan), ("value_len", 0), ("size", 0)]
+)
+def test_a_column_without_any_size_gives_no_objects_of_one_byte(name, value, tmp_path):
+    def traces_of(sizes):
+        log = pd.DataFrame({"key": ["a", "a"], name: sizes})
+        log.to_csv(tmp_path / "log.csv", index=False)
+        log.to_parquet(tmp_path / "log.parquet")
+        log.to_json(tmp_path / "log.jsonl", orient="records", lines=True)
+        return [Trace(log), *map(Trace.read, tmp_path.iterdir())]
+
+    assert [trace.sizes for trace in traces_of([value, value])] == [None] * 4
+    assert [trace.footprint_bytes for trace in traces_of([value, 4])] == [4000 if name == "size_kb" else 4] * 4
+
+
+def test_the_empty_responses_of_an_access_log_keep_their_size(tmp_path):
+    path = tmp_path / "access.log"
+    path.write_text('10.0.0.1 - - [02/Mar/2026:10:00:00 +0000] "GET /beacon HTTP/1.1" 204 0\n' * 2, encoding="utf-8")
+    assert Trace.read(path).footprint_bytes == 1
 
 
 @pytest.mark.parametrize("value", [-1, 1.5, "(nil)", None])
