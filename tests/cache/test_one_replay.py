@@ -1,5 +1,7 @@
 """A curve, `simulate`, a cluster's plan and a system's plan have the hits of one plain replay of a log."""
 
+from pathlib import Path
+
 import numpy as np
 import pandas as pd
 import pytest
@@ -7,6 +9,7 @@ from reference.cache import server_misses
 
 from scalemodel import Plan, read_plan
 from scalemodel.cache import Trace, delayed_hits, miss_ratio_curve, read_lru_curve, simulate
+from scalemodel.cache.traced_hits import trace_doubts
 from scalemodel.errors import InputError
 from scalemodel.plan.cluster_model.state.state import Model
 from scalemodel.plan.file.inputs.held_data import _trace
@@ -25,6 +28,10 @@ def cluster_with(trace, cache, rate=1000, **workload):
 
 def cluster_hits(plan):
     return Model(plan.design, plan.workload).hits(plan.workload.load.mean()).hit_ratio
+
+
+def doubts_of(plan, **options):
+    return trace_doubts(plan.workload.popularity, 1, **options)
 
 
 def system_with(trace, cache, **settings):
@@ -144,12 +151,30 @@ def test_the_ttl_of_a_plan_replaces_those_of_its_log(reads, tmp_path):
 
 
 @pytest.mark.parametrize("columns", [{"ttl": 30}, {"ttl": 30, "date": "2026-03-02"}])
-def test_a_cache_that_needs_unusable_ttls_is_refused(reads, tmp_path, columns):
-    path = saved(reads[:99].drop(columns="time").assign(**columns), tmp_path)
-    for plan_with in (cluster_with, system_with):
-        with pytest.raises(InputError, match=r"trace: .*TTL"):
-            plan_with(path, {"objects": 50})
-    assert Plan.of(workload={"rate": 9, "trace": path}, cluster={"nodes": 3, "capacity": 99}).evaluate().holds
+@pytest.mark.parametrize(("key", "operation"), [("a", "get"), ("/a", "GET")])
+def test_a_plan_names_the_ttls_that_it_cannot_apply(tmp_path, key, operation, columns):
+    path = saved(pd.DataFrame({"key": [key] * 4, "op": operation} | columns), tmp_path)
+    cluster = cluster_with(path, {"objects": 1})
+    system = system_with(path, {"objects": 2})
+    assert cluster_hits(cluster) == system_hits(system) == 0.75
+    for plan in (cluster, system):
+        assert "ignores its TTLs" in " ".join(plan.evaluate().to_dict()["warnings"])
+    assert "ignores" not in doubts_of(cluster, needs_ttls=False)
+
+
+@pytest.mark.parametrize("columns", [{"ttl": 30}, {"ttl": "max-age=30"}, {"ttl": 30, "date": "2026-03-02"}])
+def test_an_http_log_without_usable_times_has_the_curve_of_its_keys(tmp_path, columns):
+    keys = np.random.default_rng(0).integers(0, 600, 3000)
+    path = saved(pd.DataFrame({"key": [f"/p/{key}" for key in keys], "op": "GET"} | columns), tmp_path)
+    expected = miss_ratio_curve(keys).at(300)
+    trace = Trace.read(path)
+    assert simulate(trace, "lru", 300).miss_ratio == pytest.approx(expected)
+    for curve in (miss_ratio_curve(trace), read_lru_curve(path)):
+        assert (curve.at(300), curve.method) == (pytest.approx(expected), "estimated")
+        assert "ignores its TTLs" in curve.title
+    assert "ignores its TTLs" in miss_ratio_curve(Path(path), method="minisim", sizes=[300], rate=0.5).title
+    with pytest.raises(InputError, match="timestamp"):
+        simulate(trace, "lru", 300, ttl="trace")
 
 
 def test_the_writes_of_a_plan_invalidate_beside_the_fills_of_its_log(reads):
@@ -228,13 +253,12 @@ def test_a_plan_accepts_unusable_ttls_that_it_does_not_need(tmp_path, columns):
     assert cluster_hits(cluster_with(table, {"objects": 1, "ttl": 9})) == pytest.approx(0.5)
 
 
-def test_a_plan_accepts_ttls_in_only_some_files_if_it_does_not_need_them(tmp_path):
+def test_a_plan_accepts_ttls_in_only_some_files(tmp_path):
     log = pd.DataFrame({"key": "a", "op": ["set", "get", "get"], "time": 1_800_000_000 + np.arange(3)})
     log.to_csv(tmp_path / "1.csv", index=False)
     log.assign(time=log["time"] + 3, ttl=60).to_csv(tmp_path / "2.csv", index=False)
     assert cluster_hits(cluster_with(str(tmp_path), {"objects": 1, "ttl": 9})) == pytest.approx(0.5)
-    with pytest.raises(InputError, match="TTLs"):
-        cluster_with(str(tmp_path), {"objects": 1})
+    assert "ignores its TTLs" in doubts_of(cluster_with(str(tmp_path), {"objects": 1}))
 
 
 def test_no_curve_of_all_requests_has_the_ttls_of_the_log(tmp_path):

@@ -13,7 +13,7 @@ from .._base.arrays import Bools, Floats
 from .._base.server_memory import KEY_OVERHEAD, server_bytes
 from ..display import format_count
 from ..workload import ObjectSize, Trace, traced
-from ..workload.columns import Columns
+from ..workload.columns import IGNORED_TTLS, Columns
 from ..workload.fills import fills_among
 from ..workload.operations import CLEARS_TTL, COUNTS, DATABASE_COMMANDS, DELETES, GET, PASSES, SETS_TTL, SHARED, STORES
 from ..workload.responses import check_some_can_hit
@@ -120,8 +120,8 @@ def trace_doubts(popularity: Traced, objects: float, *, needs_ttls: bool = True)
     if not needs_ttls:
         ignored &= {*DATABASE_COMMANDS, "EXISTS"}  # the others are columns of expiry times
     has_named_ttls = any(role.name == "ttl" and not role.is_guessed for role in trace.origin.roles)
-    if needs_ttls and (recording.ttl_fault or (has_named_ttls and trace.ttls is None)):
-        ignored.add("its TTLs")
+    if needs_ttls and has_named_ttls and trace.ttls is None:
+        ignored.add(IGNORED_TTLS)
     doubt = f"The replay of {recording.name} ignores {' and '.join(sorted(ignored))}, so real misses may be higher."
     return f"{doubt if ignored else ''} {short_trace_warning(popularity, objects)}".strip()
 

@@ -32,13 +32,14 @@ from .responses import HAS_STATUS, IS_AMONG_PATHS, are_paths, counted_as, http_o
 from .time_order import OrderingTimes
 
 UNREAD_TTLS = "TTLs in an unknown form"
+IGNORED_TTLS = "its TTLs"
 SHORT_TTLS = "the log has TTLs below a day, but only dates: add a column 'timestamp'"
 AMBIGUOUS_CLOCK = (
     "the log has TTLs, but its times can be seconds or the serial dates of a spreadsheet: add the unit to the name of "
     "their column, as in 'time (s)' or 'time (days)'"
 )
 UNUSABLE_TTLS = frozenset({SHORT_TTLS, AMBIGUOUS_CLOCK})
-"""A reader adds these to `Columns.ignored`, and only a replay that needs the TTLs refuses them."""
+"""A reader adds these to `Columns.ignored`, and only the replay of a cache's log refuses them."""
 
 
 class ReadAgain(Exception):
@@ -152,13 +153,16 @@ class Columns(NamedTuple):
     def with_effects(self, *, is_http: bool, is_cache_log: bool) -> Columns:
         """Return a block with the operations of its kind of log. In an HTTP log, 0 does not reach the cache."""
         if is_http:
-            return self._replace(operations=http_operations(self.responses) % PASSES)
+            origin = self.origin._replace(is_http=True)
+            return self._replace(operations=http_operations(self.responses) % PASSES, origin=origin)
         return self._replace(operations=self.operations % FOREIGN if is_cache_log else None)
 
     def as_applied(self) -> Columns:
         """Return checked rows for a replay. TTLs apply only in a log with operations, unless all requests count."""
         if self.operations is None or self.origin.count_option == "requests":
             return self._replace(ttls=None, ignored=frozenset())
+        if self.origin.is_http and self.ttl_fault:
+            return self._replace(ttls=None, ignored=self.ignored - UNUSABLE_TTLS | {IGNORED_TTLS})
         return self if self.ttls is not None and np.isfinite(self.ttls).any() else self._replace(ttls=None)
 
     @property
