@@ -96,7 +96,7 @@ UNUSABLE_TTLS = {
 }
 
 
-@pytest.mark.parametrize("ttl", [-1, "-1", "never", "none", "Infinite", "no expiry", "PT-1S", "-PT1S"])
+@pytest.mark.parametrize("ttl", [-1, "-1", "never", "none", "Infinite", "no expiry", "PT-1S", "-PT1S", "public"])
 def test_some_values_mean_no_expiry(ttl, tmp_path):
     for route in routes_of(LOG.assign(ttl=ttl), tmp_path):
         assert route().misses.tolist() == misses_in_a_server(LOG.assign(ttl=0))

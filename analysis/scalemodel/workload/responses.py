@@ -5,6 +5,7 @@ request counts as a miss, because the client got no cached copy. A DELETE or a P
 has an error status.
 """
 
+import math
 import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
@@ -108,12 +109,14 @@ def kind_of_method(label: str) -> int:
 
 
 def shared_lifetime(cache_control: str) -> float | None:
-    """Return the seconds for which a shared cache may reuse a response, by RFC 9111; None if the header is silent.
+    """Return the seconds for which a shared cache may reuse a response, by RFC 9111; None for any other text.
+
+    A header that sets no limit, such as ``public``, says no more than a missing one, so the result is infinite.
 
     Examples
     --------
     >>> [*map(shared_lifetime, ["max-age=60, public", "max-age=9, s-maxage=60", "private, max-age=60", "public"])]
-    [60.0, 60.0, 0.0, None]
+    [60.0, 60.0, 0.0, inf]
     """
     directives = [directive.strip(' "').lower() for directive in parse_http_list(cache_control)]
     if {"private", "no-cache", "no-store"}.intersection(directives):  # with a value, they only concern some headers
@@ -122,7 +125,7 @@ def shared_lifetime(cache_control: str) -> float | None:
         for directive in directives:
             if age := re.fullmatch(rf'{name}="?(-?\d+)', directive):
                 return max(float(age[1]), 0.0)
-    return None
+    return math.inf if {"public", "immutable", "must-revalidate", "no-transform"}.issuperset(directives) else None
 
 
 def _status_code(label: str) -> int:
