@@ -434,3 +434,10 @@ def test_mrc_also_names_the_memory_of_a_server(tmp_path):
     answer = mrc_json(tmp_path / "a.csv", "--bytes", "--miss", "20%")
     assert (answer["enough"]["lru"], answer["server_bytes"]) == (50 * 100, 50 * 230)
     assert "if keys have about 35 bytes" in mrc_text(tmp_path / "a.csv", "--bytes", "--miss", "20%")
+
+
+def test_the_option_that_was_given_is_not_advised(tmp_path):
+    path = saved(tmp_path / "log.csv", "key,op\n/a,GET\n/a,POST\n/a,DELETE\n/a,GET\n")
+    assert "use --count requests" in mrc_text(path)
+    text = mrc_text(path, "--count=requests")
+    assert ("25% of the requests: a DELETE" in text, "--count" in text) == (True, False)
