@@ -164,7 +164,7 @@ def test_a_plan_names_the_ttls_that_it_cannot_apply(tmp_path, key, operation, co
 
 @pytest.mark.parametrize("columns", [{"ttl": 30}, {"ttl": "max-age=30"}, {"ttl": 30, "date": "2026-03-02"}])
 def test_an_http_log_without_usable_times_has_the_curve_of_its_keys(tmp_path, columns):
-    keys = np.random.default_rng(0).integers(0, 600, 3000)
+    keys = np.random.default_rng(0).integers(0, 4000, 5000)
     path = saved(pd.DataFrame({"key": [f"/p/{key}" for key in keys], "op": "GET"} | columns), tmp_path)
     expected = miss_ratio_curve(keys).at(300)
     trace = Trace.read(path)
