@@ -441,3 +441,10 @@ def test_the_option_that_was_given_is_not_advised(tmp_path):
     assert "use --count requests" in mrc_text(path)
     text = mrc_text(path, "--count=requests")
     assert ("25% of the requests: a DELETE" in text, "--count" in text) == (True, False)
+
+
+def test_samples_reach_the_footprint_of_a_log_whose_reads_have_no_sizes(tmp_path):
+    rows = (f"{key},set,800" if key % 4 == 0 else f"{key},get," for key in range(4000))
+    path = saved(tmp_path / "log.csv", "key,op,value_len\n" + "\n".join(rows))
+    curve = miss_ratio_curve(path, by="bytes", method="minisim", rate=0.5)
+    assert curve.sizes[-1] == pytest.approx(4000 * 800, rel=0.1)

@@ -436,6 +436,12 @@ def test_a_column_without_any_size_gives_no_objects_of_one_byte(name, value, tmp
     assert [trace.footprint_bytes for trace in traces_of([value, 4])] == [4000 if name == "size_kb" else 4] * 4
 
 
+def test_keys_that_are_never_written_have_the_mean_size_if_only_writes_log_one():
+    log = pd.DataFrame({"key": list("abac"), "op": ["set", "set", "get", "get"]})
+    assert Trace(log.assign(value_len=[100, 300, 0, 0])).object_sizes.tolist() == [100, 300, 200]
+    assert Trace(log.assign(value_len=[100, 300, 100, 0])).object_sizes.tolist() == [100, 300, 1]  # c is absent
+
+
 def test_the_empty_responses_of_an_access_log_keep_their_size(tmp_path):
     path = tmp_path / "access.log"
     path.write_text('10.0.0.1 - - [02/Mar/2026:10:00:00 +0000] "GET /beacon HTTP/1.1" 204 0\n' * 2, encoding="utf-8")

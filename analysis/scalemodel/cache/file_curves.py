@@ -142,7 +142,7 @@ class FileCurves:
         min_size = 1
         if self.settings.by == "bytes" and self.object_sizes is not None:
             largest_bytes = float(self.object_sizes.cumulative_bytes[-1])  # a key's last row can be a short delete
-            footprint = largest_bytes if self.samples.counts_reads else self.footprint_bytes or 0.0
+            footprint = max(self.footprint_bytes or 0.0, largest_bytes if self.samples.counts_reads else 0.0)
             min_size = int(self.object_sizes.sizes[-1])
         return resolvable_sizes(size_grid(min_size, footprint), footprint / self.objects, rate)
 
@@ -221,7 +221,9 @@ def _gathered_samples(settings: CurveSettings, keys_only: bool, files: SampledFi
         for sample_parts, rows in zip(parts, sample_rows, strict=True):
             if len(rows):
                 sample_parts.append(block.take(rows))
-    traces = [as_replayed(rows_of(_emptied(sample_parts))) for sample_parts in parts if sample_parts]
+    traces = [rows_of(_emptied(sample_parts)) for sample_parts in parts if sample_parts]
+    logged_bytes = sum(int(trace._largest_sizes.sum()) for trace in traces)
+    traces = [as_replayed(trace) for trace in traces]
     sample_objects = sum(trace.objects for trace in traces) / sample_count
     if len(traces) < sample_count or sample_objects < MIN_SAMPLE_OBJECTS:
         raise _CannotSample(few_keys_text(sample_objects, rate))
@@ -235,7 +237,7 @@ def _gathered_samples(settings: CurveSettings, keys_only: bool, files: SampledFi
         requests=requests,
         files_note=files.note(),
         object_sizes=None if traces[0].sizes is None else files.totals.sizes.object_sizes(),
-        sampled_bytes=sum(int(trace._largest_sizes.sum()) for trace in traces),
+        sampled_bytes=logged_bytes,
         uncacheable=uncacheable,
     )
 
