@@ -15,11 +15,8 @@ from scalemodel.availability import (
     cluster_loss,
     durability,
     replica_counts,
-    replica_quorums,
     spread_unavailability,
-    unavailability,
 )
-from scalemodel.topology import Topology
 
 USUAL = Failures(node=1e-3, zone=1e-4, beta=0.01)
 
@@ -42,13 +39,6 @@ def test_the_fewest_replicas_for_an_availability_target():
         replica_counts(0.0, USUAL)
     with pytest.raises(ValueError, match="there is nothing to compare"):
         replica_counts("99.99 %", USUAL, replicas=[])
-
-
-def test_the_plot_of_causes_labels_each_cause():
-    cluster = Topology.grid(6, zones=3)
-    ax = unavailability(replica_quorums(cluster, 3, 2, 2), cluster, USUAL).plot_causes()
-    labels = [label.get_text() for label in ax.get_yticklabels()]
-    assert labels == ["all causes", "without common-cause failures", "without node failures", "without zone failures"]
 
 
 @pytest.mark.parametrize("code", [Replicas(3), ReedSolomon(4, 2)])

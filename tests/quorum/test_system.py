@@ -231,7 +231,6 @@ def test_result_titles_tables_and_plots():
         assert answer.title in str(answer)
         assert "<table" in answer._repr_html_()
         answer.plot()
-    strategy.plot_load()
     front.plot(x="latency", y="load")
     summary = strategy.summary(MIX)
     assert summary.capacity_mean[0] == printed(4200.22, 2)

@@ -5,13 +5,11 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
 lazy import pandas as pd
-lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency, Mixture, Uniform
 from .deployment import ZERO_LATENCY, wait_for
-from .leader_map import leader_map
 from .protocols import PERCENTILES, Protocol
 
 
@@ -96,11 +94,6 @@ class Led(Protocol):
             for variant in [self.with_leader(name)]
         ]
         return pd.DataFrame(rows).sort_values("mean_ms", kind="stable", ignore_index=True)
-
-    def plot_map(self, ax: Axes | None = None) -> Axes:
-        """Plot the replicas and clients around the leader, with each client's mean write latency."""
-        write_latencies = {client: self.commit_latency(client).mean() for client in self.deployment.clients}
-        return leader_map(self.deployment, self.head, write_latencies, ax)
 
     @abstractmethod
     def round_latency(self) -> Latency:

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, Literal
+from typing import Literal
 
 import numpy as np
 lazy import pandas as pd
@@ -11,7 +11,7 @@ lazy from matplotlib.axes import Axes
 
 from .._base.arrays import Bools, Floats
 from .._base.check import floats, one_of, share, whole
-from ..display import DASHES, PALETTE, Shown, axes
+from ..display import PALETTE, Shown, axes
 from ..errors import InputError
 from ..streams import stream
 from .expression import Node, names_of
@@ -23,9 +23,6 @@ lazy from .system import QuorumSystem
 type LazyQuorumSystem = QuorumSystem  # in a field, the name itself would be imported at once
 
 type Mean = Literal["arithmetic", "harmonic"]
-
-MAX_NAMES_IN_LEGEND = 6
-"""Maximum number of node names in one legend entry."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -294,33 +291,6 @@ class Strategy(Shown):
         )
         ax.margins(y=0.2)
         ax.legend(ncols=2, loc="upper right")
-        return ax
-
-    def plot_load(self, ax: Axes | None = None) -> Axes:
-        """Plot the load of each node against the read fraction, and highlight the maximum.
-
-        Parameters
-        ----------
-        ax : matplotlib Axes, optional
-            The axes to draw on. By default, a new figure is created.
-        """
-        ax = axes(ax)
-        x = np.linspace(0, 1, 201)
-        loads = self._loads(x)
-        ax.plot(x, loads.max(axis=1), color="0.8", linewidth=6, linestyle="-", label="busiest node")
-        names_by_line: dict[tuple[float, float], list[str]] = {}
-        for i, node in enumerate(self.nodes):
-            end_loads = round(float(loads[0, i]), 9), round(float(loads[-1, i]), 9)
-            names_by_line.setdefault(end_loads, []).append(node.name)
-        for i, ((write_load, read_load), names) in enumerate(names_by_line.items()):
-            label = ", ".join(names[:MAX_NAMES_IN_LEGEND])
-            if len(names) > MAX_NAMES_IN_LEGEND:
-                label += f" … ({len(names)})"
-            style: dict[str, Any] = {"color": PALETTE[i % len(PALETTE)], "linestyle": DASHES[i % len(DASHES)]}
-            ax.plot([0, 1], [write_load, read_load], label=label, **style)
-        ax.set(xlabel="read fraction", ylabel="load (seconds of work per request)", title="Node load by read fraction")
-        ax.set_ylim(bottom=0)
-        ax.legend()
         return ax
 
     def _loads(self, fractions: Floats) -> Floats:

@@ -174,12 +174,6 @@ class SpeculativeReads(Shown):
             after: np.array([self.seconds(after, load) for load in CHART_UTILISATIONS]) for after in plotted_choices
         }
 
-    @property
-    def pays_until(self) -> float:
-        """The highest of `CHART_UTILISATIONS` at which the best choice still lowers the percentile, or 0."""
-        is_faster = self.curves[self.best] < (1 - LATENCY_TOLERANCE) * self.curves[1.0]
-        return float(np.max(np.array(CHART_UTILISATIONS)[is_faster], initial=0.0))
-
     def plot(self, ax: Axes | None = None) -> Axes:
         """Plot the percentile against utilisation, with a line at `busy`."""
         ax = axes(ax)
