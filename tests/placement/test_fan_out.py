@@ -184,10 +184,9 @@ def test_range_and_hash_differ_in_scans_and_agree_on_scattered_keys():
     names = [f"{i:05}" for i in range(2000)]
     ranges = TabletPlacement(10, Tablets(names, 1.0, order="key").even(40))
     hashes = TabletPlacement(10, Tablets(names, 1.0).even(40))
-    scan = ranges.scan(20)
     neighbours = [names[i : i + 20] for i in range(0, 1980, 7)]
-    assert scan.mean < 1.5
-    assert traced_fan_out(ranges, neighbours).mean == pytest.approx(scan.mean, abs=0.1)
+    # A scan leaves its tablet of 50 keys from 19 of the starts.
+    assert traced_fan_out(ranges, neighbours).mean == pytest.approx(1 + 19 / 50, abs=0.1)
     assert traced_fan_out(hashes, neighbours).mean == pytest.approx(expected_touched(20, hashes.ownership()), abs=0.2)
 
 

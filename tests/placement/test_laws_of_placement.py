@@ -1,7 +1,6 @@
 """The five laws of tests/README.md, over the placement schemes, their analyses and the topology."""
 
 import json
-from fractions import Fraction
 from functools import partial
 from itertools import pairwise, product
 from uuid import UUID
@@ -137,8 +136,7 @@ def fullest_disk(n, unit):
 
 SIZED_CALLS = {
     "split": lambda n, unit: [
-        Tablets(KEYS[: 32 * n], writes=unit).split(Limits(writes=n * unit), at).starts
-        for at in ("half", "middle", "fewest", "all")
+        Tablets(KEYS[: 32 * n], writes=unit).split(Limits(writes=n * unit), at).starts for at in ("half", "all")
     ],
     "over": lambda n, unit: np.sort(
         shown(Tablets(range(60), writes=np.tile([1, 2, 3], 20) * n * unit).over(Limits(writes=n * unit))).to_frame()[
@@ -308,17 +306,14 @@ def test_ownership_is_the_share_of_looked_up_keys(scheme, seed):
 
 @seeds(default=6, weekly=40)
 @pytest.mark.parametrize("unit", [1, 0.1])
-def test_tablets_split_and_merge_as_with_exact_fractions(unit, seed):
+def test_tablets_split_as_with_exact_fractions(unit, seed):
     draw = round_draws(seed)
     loads = [(draw(1, 3), draw(1, 3) - 1) for _ in range(100)]
     bounds = (draw(3, 30), draw(3, 10))
     limits = Limits(reads=bounds[0] * unit, writes=bounds[1] * unit)
     tablets = Tablets(range(100), *np.transpose(loads) * unit, order="key")
     assert list(pairwise(tablets.split(limits).starts)) == exact_tablets.halve(loads, 0, 100, bounds)
-    fullest = exact_tablets.merge(loads, list(pairwise(range(101))), bounds, Fraction(1))
-    for result in (tablets.split(limits, "fewest"), tablets.even(100).merge(limits, 1)):
-        assert list(pairwise(result.starts)) == fullest
-        assert not len(result.over(limits))
+    assert not len(tablets.split(limits).over(limits))
 
 
 def shards_of_a_pool(n):
@@ -540,7 +535,7 @@ ENDS = {
     "a bound of whole keys": lambda n: [BoundedLoad(n, 1.1).assign(KEYS[: 100 * n]).caps, np.full(n, 110)],
     "a node that is out is removed": node_that_is_out,
     "tablets at their limit": lambda n: [
-        len(shown(Tablets(range(100 * n), writes=100).split(pl.LIMITS["dynamodb"], "fewest"))),
+        len(shown(Tablets(range(100 * n), writes=100, order="key").even(10 * n).split(pl.LIMITS["dynamodb"]))),
         10 * n,
     ],
     "tablets without requests": lambda n: [

@@ -37,37 +37,6 @@ def halve(keys: Needs, lo: int, hi: int, limits: Sequence[int]) -> list[Tablet]:
     return halve(keys, lo, at, limits) + halve(keys, at, hi, limits)
 
 
-def fewest(keys: Needs, limits: Sequence[int]) -> int:
-    """The least number of tablets within the limits, single keys excepted: try every end of the first tablet."""
-    best = [0]  # for the last 0, 1, ... keys
-    n = len(keys)
-    for lo in range(n - 1, -1, -1):
-        ends = [hi for hi in range(lo + 1, n + 1) if hi == lo + 1 or max(times(keys, lo, hi, limits)) <= 1]
-        best.append(min(1 + best[n - hi] for hi in ends))
-    return best[n]
-
-
-def bisect(hashes: Sequence[int], keys: Needs, first: int, last: int, limits: Sequence[int]) -> list[int]:
-    """Cut ranges of hashes in the middle; return the first hash of each tablet."""
-    inside = [i for i, h in enumerate(hashes) if first <= h <= last]
-    needs = [sum(keys[i][d] for i in inside) for d in range(len(limits))]
-    if len(inside) <= 1 or first == last or all(n <= limit for n, limit in zip(needs, limits, strict=True)):
-        return [first]
-    middle = first + (last - first) // 2
-    return bisect(hashes, keys, first, middle, limits) + bisect(hashes, keys, middle + 1, last, limits)
-
-
-def merge(keys: Needs, tablets: list[Tablet], limits: Sequence[int], below: Fraction) -> list[Tablet]:
-    """Let each tablet take up the next while both together are within a share of the limits."""
-    merged = tablets[:1]
-    for lo, hi in tablets[1:]:
-        if max(times(keys, merged[-1][0], hi, limits)) <= below:
-            merged[-1] = (merged[-1][0], hi)
-        else:
-            merged.append((lo, hi))
-    return merged
-
-
 def assign(
     loads: Sequence[int], weights: Sequence[int], domains: Sequence[int], replicas: int
 ) -> tuple[list[list[int]], list[int]]:
@@ -108,12 +77,6 @@ def best_peak(loads: Sequence[int], nodes: int) -> int:
             held[owner] += load
         peaks.append(max(held.values(), default=0))
     return min(peaks)
-
-
-def scan(owner_of_key: Sequence[int], length: int) -> Counter[int]:
-    """How many beginnings of a scan touch how many different owners."""
-    starts = range(len(owner_of_key) - length + 1)
-    return Counter(len(set(owner_of_key[s : s + length])) for s in starts)
 
 
 def touched(keys: int, shares: Sequence[Fraction]) -> list[Fraction]:

@@ -1,4 +1,4 @@
-"""The cost of sharding for multi-key requests: the nodes involved in a transaction, range scan or join."""
+"""The cost of sharding for multi-key requests: the nodes involved in a transaction or join."""
 
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass

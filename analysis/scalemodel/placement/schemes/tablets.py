@@ -1,4 +1,4 @@
-"""Range partitions that split and merge by size and load, also known as tablets, ranges, regions or chunks."""
+"""Range partitions that split by size and load, also known as tablets, ranges, regions or chunks."""
 
 from collections.abc import Mapping, Sequence, Set, ValuesView
 from dataclasses import dataclass, field, fields
@@ -20,7 +20,6 @@ from ...hashing import hash_keys
 from ...workload import ObjectSize, Workload
 from ...workload._kernels.popularity import cumulative
 from ...workload.model import popularity_of
-from ..fan_out import FanOut
 from ..placement import checked_hashes
 from ._kernels import tablets as kernels
 from .tablet_limits import UNITS, HotTablets, Limits
@@ -32,15 +31,15 @@ MAX_TABLETS = 2**24
 
 
 Order = Literal["hash", "key"]
-Cut = Literal["half", "middle", "fewest", "all"]
+Cut = Literal["half", "all"]
 Measure = Literal["tablets", "keys", "bytes", "reads", "writes", "requests"]
 
 
 @dataclass(frozen=True, eq=False, init=False)
 class Tablets(Shown):
-    """Ordered keys with their sizes and request rates, divided into tablets: ranges that split and merge.
+    """Ordered keys with their sizes and request rates, divided into tablets: ranges that split as they grow.
 
-    A new instance has a single tablet. Splitting and merging return a new object with the same keys.
+    A new instance has a single tablet. Splitting returns a new object with the same keys.
 
     Parameters
     ----------
@@ -252,7 +251,7 @@ class Tablets(Shown):
             used=max_utilisation[hot_tablets],
         )
 
-    # --- splitting and merging --------------------------------------------------------------------------------------
+    # --- splitting --------------------------------------------------------------------------------------------------
 
     def split(self, limits: Limits, at: Cut = "half") -> Tablets:
         """Split tablets repeatedly until each is within its limits or holds a single key.
@@ -261,11 +260,10 @@ class Tablets(Shown):
         ----------
         limits : Limits
             The size and throughput limits of one tablet, such as ``Limits(writes=1000)`` or ``LIMITS["dynamodb"]``.
-        at : {"half", "middle", "fewest", "all"}
+        at : {"half", "all"}
             Where to split. "half" splits at the key that best halves the most exceeded resource, like systems that
-            track load per key. "middle" splits in the middle of the hash range, regardless of load. "fewest" splits as
-            late as possible, which gives the fewest tablets. "all" splits all tablets in the middle at once, until they
-            are within the limits *on average*. "middle" and "all" need ``order="hash"``.
+            track load per key. "all" splits all tablets in the middle of their hash range at once, until they are
+            within the limits *on average*. It needs ``order="hash"``.
 
         Returns
         -------
@@ -276,18 +274,14 @@ class Tablets(Shown):
         Examples
         --------
         >>> even = Tablets(range(1000), writes=[1.0] * 1000)
-        >>> [len(even.split(Limits(writes=300), at)) for at in ("half", "middle", "fewest", "all")]
-        [4, 4, 4, 4]
+        >>> [len(even.split(Limits(writes=300), at)) for at in ("half", "all")]
+        [4, 4]
         """
         one_of(at, "at", get_args(Cut))
         demand = self._cumulative_demand(limits)
         if at == "half":
             return self._cut(*kernels.halve(demand, self.starts))
-        if at == "fewest":
-            return self._cut(*kernels.fill(demand, self.starts))
         self._require_hash_order(f"splitting at {at!r}")
-        if at == "middle":
-            return self._recut(kernels.bisect(demand, self.keys, self.first, self.starts)[0])
         tablets = self
         tablets_needed = float(demand[:, -1].max()) * (1 - kernels.ROUNDING)
         if tablets_needed > MAX_TABLETS:
@@ -337,59 +331,6 @@ class Tablets(Shown):
         if self.order == "key":
             return self._recut(self.keys[[len(self.keys) * i // n for i in range(n)]])
         return self._recut(np.array([2**64 * i // n for i in range(n)], np.uint64))
-
-    def cut_at(self, keys: Any, hashed: bool = False) -> Tablets:
-        """Return the tablets with additional splits, so that a tablet starts at each of the given keys.
-
-        With ``order="key"``, a split point that is not an existing key is added as a key without load.
-
-        Parameters
-        ----------
-        keys : sequence or Series of int, str or bytes
-            The split points. With ``order="hash"``, the tablets are split at the hashes of these keys.
-        hashed : bool
-            If True, `keys` is a ``uint64`` array of hashes. This needs ``order="hash"``.
-
-        Returns
-        -------
-        Tablets
-            The tablets with both the earlier boundaries and the new ones.
-        """
-        cuts = self._positions(keys, hashed)
-        tablet_starts = [self.first, cuts]
-        extended_tablets = self
-        if self.order == "key" and len(new_keys := np.setdiff1d(cuts, self.keys)):
-            zeros = np.zeros(len(new_keys))
-            loads = {name: np.append(getattr(self, name), zeros) for name in ("reads", "writes", "bytes")}
-            extended_tablets = Tablets(np.append(self.keys, new_keys), **loads, order=self.order, seed=self.seed)
-            tablet_starts = [extended_tablets.first, self.first[1:], cuts]
-        return extended_tablets._recut(np.unique(np.concatenate(tablet_starts)))
-
-    def merge(self, limits: Limits, below: float = 0.5) -> Tablets:
-        """Merge adjacent tablets, from first to last, as long as the result stays within a fraction of every limit.
-
-        Parameters
-        ----------
-        limits : Limits
-            The size and throughput limits of one tablet, such as ``Limits(writes=1000)`` or ``LIMITS["dynamodb"]``.
-        below : float
-            Fraction of each limit that a merged tablet may use, above 0 and at most 1. Below 0.5, a merged tablet is
-            unlikely to split again soon.
-
-        Returns
-        -------
-        Tablets
-            The same keys in the same number of tablets or fewer.
-
-        Examples
-        --------
-        >>> small = Tablets(range(8), writes=[1.0] * 8, order="key").even(8)
-        >>> len(small.merge(Limits(writes=4)))
-        4
-        """
-        if not 0 < below <= 1:
-            raise InputError(f"below must be above 0 and at most 1 (got {below})")
-        return self._recut(self.first[kernels.merge(self._cumulative_demand(limits), self.starts, float(below))])
 
     def _cut(self, piece_starts: Ints, parents: Ints) -> Tablets:
         """Split at positions in `keys`. The first piece of a tablet keeps the tablet's start."""
@@ -445,65 +386,6 @@ class Tablets(Shown):
     def _require_hash_order(self, operation: str) -> None:
         if self.order != "hash":
             raise InputError(f"{operation} needs order='hash'; with order='key', split at 'half'")
-
-    # --- scans ------------------------------------------------------------------------------------------------------
-
-    def scan(self, keys: int, by: Literal["keys", "requests"] = "keys") -> FanOut:
-        """Return the exact distribution of the number of tablets that a scan of `keys` consecutive keys touches.
-
-        Parameters
-        ----------
-        keys : int
-            Number of keys scanned. The scan can start at any key that is followed by enough others. The tablets must
-            have ``order="key"``.
-        by : {"keys", "requests"}
-            Whether all start keys are equally likely, or weighted by their request rate.
-
-        Returns
-        -------
-        FanOut
-            `mean` is the expected number of tablets touched. `alone` is the probability that a scan touches only one
-            tablet.
-
-        Examples
-        --------
-        >>> Tablets(range(100), order="key").even(10).scan(6).law
-        array([0.        , 0.52631579, 0.47368421])
-        """
-        first_tablets, last_tablets, weights = self._scan_groups(keys, by)
-        return FanOut(
-            f"a scan of {keys:,} keys",
-            "tablets",
-            np.bincount(last_tablets - first_tablets + 1, weights).astype(np.float64),
-        )
-
-    def _scan_groups(self, keys: int, by: str) -> tuple[Ints, Ints, Floats]:
-        """Group the possible start keys of a scan by its first and last tablet.
-
-        Returns the first tablet, the last tablet and the probability of each group.
-        """
-        k = whole(keys, "keys", 1)
-        if self.order == "hash":
-            raise InputError("a range scan needs order='key'; with hashed keys, a scan touches every tablet")
-        one_of(by, "by", ("keys", "requests"))
-        start_count = len(self.keys) - k + 1  # a scan can start at 0 to last - 1
-        if start_count < 1:
-            raise InputError(f"a scan cannot read more than the {len(self.keys)} existing keys (got {k})")
-        cuts = np.concatenate([self.starts[:-1], self.starts[1:-1] - (k - 1)])
-        group_starts = np.unique(np.clip(cuts, 0, start_count - 1))
-        first_tablets = np.searchsorted(self.starts, group_starts, side="right") - 1
-        last_tablets = np.searchsorted(self.starts, group_starts + k - 1, side="right") - 1
-        cumulative_weights = (
-            np.arange(start_count + 1.0)
-            if by == "keys"
-            else (self._cumulative_loads["reads"] + self._cumulative_loads["writes"])[: start_count + 1]
-        )
-        if cumulative_weights[-1] <= 0:
-            raise InputError("none of the keys at which the scan could start has requests; use by='keys'")
-        weights = np.diff(cumulative_weights[np.append(group_starts, start_count)]) / (
-            cumulative_weights[-1] - cumulative_weights[0]
-        )
-        return first_tablets, last_tablets, weights
 
     # --- display and saving -----------------------------------------------------------------------------------------
 
