@@ -90,7 +90,7 @@ def assert_all_agree(call, seed, rel=1e-9):
 def test_every_model_has_a_law():
     """The laws read a result through the call that returns it."""
     results = ["Balance", "BalanceOverSeeds", "BalanceReport", "BoundedAssignment", "Comparison", "DiskUse"]
-    results += ["FanOut", "HotKeyRelief", "HotTablets", "Isolation", "JoinCost", "Movement", "Neighbours"]
+    results += ["FanOut", "HotKeyRelief", "HotTablets", "JoinCost", "Movement", "Neighbours"]
     results += ["RebalanceTime", "ShardLoads"]
     abstract = ["Placement"]
     assert names_without_law(pl, __file__) == sorted(results + abstract)
@@ -384,7 +384,7 @@ ROUTES = {
         n,
     ],
     "shuffled shards": lambda n: [
-        shown(pl.ShuffleSharding(20, n).isolation()).chances,
+        pl.ShuffleSharding(20, n).overlap(),
         pl.ShuffleSharding(20, n).lost_to(n),
     ],
 }

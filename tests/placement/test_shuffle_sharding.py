@@ -41,11 +41,10 @@ def test_overlaps_in_three_zones_are_those_of_all_pairs_of_shards():
 
 
 def test_eight_workers():
-    # Amazon Builders' Library: "28 unique combinations", "1/28th", "7 times better than regular sharding" (four shards)
+    # Amazon Builders' Library: "28 unique combinations", "1/28th"
     sharding = ShuffleSharding(8, 2)
     assert sharding.combinations == 28
     assert sharding.fully_hit == pytest.approx(1 / 28)
-    assert sharding.fixed_shards_hit / sharding.fully_hit == pytest.approx(7)
 
 
 def test_route_53s_name_servers():
@@ -114,16 +113,6 @@ def test_nodes_that_fail_at_random(failed, spread):
     assert np.bincount(np.ravel(lost), minlength=5) / np.size(lost) == pytest.approx(law, abs=0.06)
 
 
-def test_isolation_reports_the_impact_of_a_bad_tenant():
-    isolation = ShuffleSharding(8, 2).isolation(tenants=280)
-    frame = isolation.to_frame()
-    assert frame["tenants"].tolist() == pytest.approx([150, 120, 10])
-    assert frame["chance_or_more"].tolist() == pytest.approx([1, 130 / 280, 10 / 280])
-    assert "28 shards of 2 nodes: one bad tenant takes down 3.6% of the other tenants (25% with" in isolation.title
-    assert isolation.plot().get_ylabel() == "expected tenants (of 280)"
-    assert "nodes_lost" in isolation._repr_html_()
-
-
 @pytest.mark.parametrize(
     ("call", "says"),
     [
@@ -141,7 +130,6 @@ def test_isolation_reports_the_impact_of_a_bad_tenant():
         ),
         (lambda: ShuffleSharding(8, 2, seed=-1), r"seed must .*got -1"),
         (lambda: ShuffleSharding(8, 2).lost_to(9), r"failed must be an integer from 0 to 8 \(got 9\)"),
-        (lambda: ShuffleSharding(8, 2).isolation(0), r"tenants must be an integer of at least 1 \(got 0\)"),
     ],
 )
 def test_bad_input(call, says):
