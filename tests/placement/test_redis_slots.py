@@ -87,13 +87,6 @@ def test_slots_are_rebalanced_as_by_redis_cli(step):
     assert listed(cluster.rebalance(weights)) == step["after"]
 
 
-def test_the_answer_of_cluster_nodes_is_read():
-    cluster = RedisSlots.from_cluster_nodes(REAL["cluster_nodes"])
-    created = next(created for created in REAL["created"] if len(created) == 6)
-    ports = sorted(cluster.nodes)
-    assert [listed(cluster)[cluster.nodes.index(node)] for node in ports] == created
-
-
 def test_a_balanced_cluster_is_left_alone():
     cluster = RedisSlots(3)
     assert cluster.rebalance() == cluster
@@ -225,14 +218,10 @@ def test_ranges_are_checked(ranges, message):
 def test_clusters_are_checked():
     with pytest.raises(ValueError, match=r"the number of nodes must not exceed the 16384 hash slots \(got 16385\)"):
         RedisSlots(SLOTS + 1)
-    with pytest.raises(ValueError, match="no master with slots found; pass the output of CLUSTER NODES"):
-        RedisSlots.from_cluster_nodes("07c37df 127.0.0.1:30004@31004 slave e7d1eec 0 1 4 connected")
-    with pytest.raises(ValueError, match="h:1 has non-numeric slots in line 'a h:1@2 master - 0 1 2 connected 0-many'"):
-        RedisSlots.from_cluster_nodes("a h:1@2 master - 0 1 2 connected 0-many")
     with pytest.raises(
         ValueError, match=r"ranges must cover all slots from 0 to 16383 \(1 unassigned, starting at slot 16383\)"
     ):
-        RedisSlots.from_cluster_nodes("a h:1@2 master - 0 1 2 connected 0-16382")
+        RedisSlots(1, ranges=[[(0, 16382)]])
     with pytest.raises(ValueError, match=r"threshold must be at least 0 and below 1 \(got -0.1\)"):
         RedisSlots(3).rebalance(threshold=-0.1)
     with pytest.raises(ValueError, match="unknown node 'n3'"):

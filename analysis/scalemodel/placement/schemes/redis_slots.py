@@ -89,43 +89,6 @@ class RedisSlots(SlotTable):
                 table = rebalanced_table(table, self.topology.weights, threshold=0.0)
         object.__setattr__(self, "ranges", _ranges_by_node(table, n))
 
-    @classmethod
-    def from_cluster_nodes(cls, text: str) -> Self:
-        """Parse the output of ``CLUSTER NODES``. Each master with slots becomes a node, named by its address.
-
-        Parameters
-        ----------
-        text : str
-            The whole output, with one line per node. Replicas and marks of slots in migration are ignored.
-
-        Returns
-        -------
-        RedisSlots
-            The masters with their current slot ranges. All have weight 1.
-
-        Examples
-        --------
-        >>> RedisSlots.from_cluster_nodes('''
-        ... 07c37df 127.0.0.1:30004@31004 slave e7d1eec 0 1426238317239 4 connected
-        ... 67ed2db 127.0.0.1:30002@31002 master - 0 1426238316232 2 connected 8001-16383
-        ... e7d1eec 127.0.0.1:30001@31001 myself,master - 0 0 1 connected 0-8000
-        ... ''').ranges
-        (((8001, 16383),), ((0, 8000),))
-        """
-        ranges_by_address: dict[str, list[tuple[int, int]]] = {}
-        for line in text.splitlines():
-            fields = line.split()
-            if len(fields) > 8 and "master" in fields[2].split(","):
-                spans = [field.split("-") for field in fields[8:] if not field.startswith("[")]  # [ marks a migration
-                address = fields[1].partition("@")[0]
-                try:
-                    ranges_by_address[address] = [(int(span[0]), int(span[-1])) for span in spans]
-                except ValueError:
-                    raise InputError(f"{address} has non-numeric slots in line {line!r}") from None
-        if not ranges_by_address:
-            raise InputError("no master with slots found; pass the output of CLUSTER NODES")
-        return cls(list(ranges_by_address), ranges=ranges_by_address)
-
     def slot(self, keys: Keys) -> Positions:
         """Return the slot of each key, ``int32[m]``, like ``CLUSTER KEYSLOT``. Integers are hashed as decimal text.
 
