@@ -267,7 +267,7 @@ def test_reweighting_a_node_leaves_its_host_weight_unchanged():
     change = movement(crush, crush.reweight("r5-2", 0))
     assert change.moved == pytest.approx(1 / 40, rel=0.05)  # all its keys, and no others
     assert change.needless == 0
-    assert change.donors == ("r5-2",)
+    assert set(change.to_frame()["source"]) == {"r5-2"}
     half = crush.reweight("r5-2", 0.5)
     assert half.ownership()[HOSTS.index("r5-2")] == pytest.approx(0.5 / 40, rel=0.05)
     assert half.reweight("r5-2", 1) == crush

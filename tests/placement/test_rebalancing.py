@@ -168,14 +168,6 @@ def test_a_network_can_be_the_bottleneck():
     assert time.plot().get_ylabel() == "transfer time (min)"
 
 
-def test_donors_and_receivers():
-    grown = movement(Rendezvous(5), Rendezvous(6))
-    assert grown.receivers == ("n5",)
-    assert set(grown.donors) == {f"n{i}" for i in range(5)}
-    shares = grown.to_frame().groupby("source")["share"].sum()
-    assert list(shares[list(grown.donors)]) == sorted(shares, reverse=True)
-
-
 @pytest.mark.parametrize(
     ("arguments", "says"),
     [
@@ -214,7 +206,7 @@ def test_movement_needs_no_memory_per_pair_of_nodes(scheme):
     after = before.add("x")
     tracemalloc.start()
     change = movement(before, after)
-    assert change.receivers == ("x",)
+    assert set(change.to_frame()["destination"]) == {"x"}
     peak_bytes = tracemalloc.get_traced_memory()[1]
     tracemalloc.stop()
     assert peak_bytes < 5000**2  # an eighth of the matrix
