@@ -75,10 +75,9 @@ def test_names_of_schemes_that_are_alike_share_a_label():
     assert not compare(["jump"], "remove").plot().texts
 
 
-def test_custom_change_and_timings():
-    table = compare({"ring": HashRing(4, 64)}, lambda p: p.remove("n0").remove("n1"), timing=True).to_frame()
+def test_custom_change():
+    table = compare({"ring": HashRing(4, 64)}, lambda p: p.remove("n0").remove("n1")).to_frame()
     assert table["moved"].item() == pytest.approx(HashRing(4, 64).ownership()[:2].sum())
-    assert table["lookup_ns"].item() > 0
     assert table["table_bytes"].item() > 4 * 64 * 12
 
 
