@@ -1,6 +1,5 @@
 """Remedies against hot keys, counted key by key; and caches for any popularity."""
 
-import itertools
 import math
 
 import numpy as np
@@ -64,32 +63,6 @@ def test_a_popularity_alone_is_all_reads():
     law, ring = Zipf(300, 1.1), HashRing(5)
     alone, with_reads = hot_key_relief(ring, law), hot_key_relief(ring, Workload(9.0, 1.0, law))
     assert alone.to_frame().equals(with_reads.to_frame())
-
-
-def test_least_loaded_reads_match_brute_force():
-    """Against trying all ways to cut every key's reads into twelfths."""
-    law, ring = Empirical([50, 30, 20, 10, 8]), HashRing(3, vnodes=8)
-    relief = hot_key_relief(ring, law, keys=[2], copies=[2], least_loaded=True).to_frame().set_index("remedy")
-    p = law.pmf(np.arange(5))
-    lists = ring.replicas(law.keys_at(np.arange(2)), 2)
-    others = np.bincount(ring.lookup(law.keys_at(np.arange(2, 5))), p[2:], 3)
-    peaks = []
-    for cuts in itertools.product(range(13), repeat=2):
-        load = others.copy()
-        for key, cut in enumerate(cuts):
-            load[lists[key, 0]] += p[key] * cut / 12
-            load[lists[key, 1]] += p[key] * (1 - cut / 12)
-        peaks.append(load.max() * 3)
-    best = relief.loc["more copies, least loaded", "peak_to_mean"]
-    assert best <= min(peaks) + 1e-9
-    assert best == pytest.approx(min(peaks), abs=0.5 * 3 / 12)
-    assert best <= relief.loc["more copies", "peak_to_mean"]
-
-
-def test_least_loaded_reads_with_full_replication_balance_perfectly():
-    law = Zipf(200, 1.5)
-    relief = hot_key_relief(JumpHash(4), law, keys=[200], copies=[4], least_loaded=True).to_frame()
-    assert relief["peak_to_mean"].iloc[-1] == pytest.approx(1)
 
 
 def test_lower_bound_on_the_peak_for_whole_keys():

@@ -457,7 +457,7 @@ ARGUMENTS = {
     "hot_key_relief": (
         lambda **arguments: [row[-1] for row in pl.hot_key_relief(RING, POPULARITY, **arguments).remedies],
         {"keys": [10], "copies": [2]},
-        {"keys": [20], "copies": [5], "suffixes": [2], "least_loaded": True},
+        {"keys": [20], "copies": [5], "suffixes": [2]},
     ),
     "transaction_fan_out": (
         lambda **arguments: pl.transaction_fan_out(RING, **arguments).law,

@@ -61,8 +61,8 @@ def test_a_front_cache_removes_only_reads(monkeypatch):
     """The hottest key has half of the requests, and the others are spread evenly over four nodes."""
     monkeypatch.setattr(hot_keys, "MAX_HEAD_KEYS", 1)
     workload = Workload(1.0, 0.7, Empirical([50, 20, 20, 10]))
-    relief = hot_key_relief(JumpHash(4), workload, keys=[1], copies=[2], least_loaded=True).to_frame()
-    assert list(relief["peak_to_mean"]) == pytest.approx(0.5 + 2 * np.array([1, 0.3, 0.65, 0.65]))
+    relief = hot_key_relief(JumpHash(4), workload, keys=[1], copies=[2]).to_frame()
+    assert list(relief["peak_to_mean"]) == pytest.approx(0.5 + 2 * np.array([1, 0.3, 0.65]))
     assert [cache_entries_for_peak(JumpHash(4), workload, peak) for peak in (2.51, 2.49, 1.11)] == [0, 1, 1]
     with pytest.raises(ValueError, match="peak"):
         cache_entries_for_peak(JumpHash(4), workload, 1.09)

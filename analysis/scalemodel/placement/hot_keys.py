@@ -27,7 +27,6 @@ _REMEDY_LABELS = {
     "none": "no mitigation",
     "cache in front": "front-end cache",
     "more copies": "{} replicas",
-    "more copies, least loaded": "{} replicas, least-loaded reads",
     "split by suffix": "key split {} ways",
 }
 
@@ -46,7 +45,7 @@ class HotKeyRelief(Shown):
         Lower bound on the peak-to-mean ratio for any placement of whole keys. One node must hold the hottest key, and
         among the n + 1 hottest keys on n nodes, two must share a node.
     remedies : tuple of (str, int, int, float, float)
-        One row per mitigation: its name ("none", "cache in front", "more copies", "more copies, least loaded" or "split
+        One row per mitigation: its name ("none", "cache in front", "more copies" or "split
         by suffix"), the number of hot keys it covers, the replicas or parts per key, the node requests per client
         request, and the busiest node's load divided by the mean load without mitigation.
     """
@@ -117,8 +116,6 @@ def hot_key_relief(
     keys: Sequence[int] = (1, 10, 100, 1000),
     copies: Sequence[int] = (2, 3),
     suffixes: Sequence[int] = (),
-    *,
-    least_loaded: bool = False,
 ) -> HotKeyRelief:
     """Compare how caching, replicating or splitting the hottest keys reduces the load on the busiest node.
 
@@ -140,9 +137,6 @@ def hot_key_relief(
         Numbers of replicas to try for a replicated key. No number may exceed the number of nodes.
     suffixes : sequence of int
         Numbers of parts to try for a split key.
-    least_loaded : bool
-        By default, reads of a replicated key are spread evenly over its replicas. If True, also report the lowest peak
-        that a load-aware router could reach (solved as a linear program).
 
     Returns
     -------
@@ -195,11 +189,6 @@ def hot_key_relief(
                 replica_lists[:k, :replica_count], read_fraction * shares[:k] / replica_count
             )
             rows.append(("more copies", k, replica_count, amplification, peak(even_load)))
-            if least_loaded:
-                best_peak = _best_peak(
-                    replica_lists[:k, :replica_count], read_fraction * shares[:k], load_with_writes, fair_shares
-                )
-                rows.append(("more copies, least loaded", k, replica_count, amplification, best_peak))
     for parts in suffixes:
         part_keys = [
             f"{key}#{part}" for key in popularity.keys_at(np.arange(hot_key_count)).tolist() for part in range(parts)
@@ -365,25 +354,6 @@ def _key_and_node_loads(placement: Placement, popularity: Popularity) -> tuple[F
     if head_count < popularity.n:
         load += float(popularity.tail(head_count)) * placement.ownership()
     return shares, primary, load
-
-
-def _best_peak(nodes: Positions, reads: Floats, other_load: Floats, fair_shares: Floats) -> float:
-    """Return the lowest peak when the reads of each key can be divided freely among its nodes."""
-    keys, copies = nodes.shape
-    flows = np.arange(keys * copies)
-    node_rows = scipy.sparse.csr_array((np.ones(len(flows)), (nodes.ravel(), flows)), (len(fair_shares), len(flows)))
-    key_rows = scipy.sparse.csr_array((np.ones(len(flows)), (flows // copies, flows)), (keys, len(flows)))
-    solution = scipy.optimize.linprog(
-        np.r_[np.zeros(len(flows)), 1.0],
-        A_ub=scipy.sparse.hstack([node_rows, -fair_shares[:, None]], format="csr"),
-        b_ub=-other_load,
-        A_eq=scipy.sparse.hstack([key_rows, np.zeros((keys, 1))], format="csr"),
-        b_eq=reads,
-        method="highs",
-    )
-    if not solution.success:
-        raise RuntimeError(f"the linear program for {keys} keys could not be solved: {solution.message}")
-    return float(solution.fun)
 
 
 def _expected_fullest_bin(balls: int, bins: int) -> float:
