@@ -142,35 +142,6 @@ def test_object_sizes():
     assert che(law, 300).hit_ratio == pytest.approx(che(law, 300 * 512, object_size=512).hit_ratio, abs=1e-9)
 
 
-def renewal_trace(p, scv, requests, seed):
-    """Hyperexponential gaps with balanced means for each object, merged in time."""
-    rng = np.random.default_rng(seed)
-    a = 0.5 * (1 + np.sqrt((scv - 1) / (scv + 1)))
-    keys, times = [], []
-    for o, rate in enumerate(p):
-        n = int(requests * rate * 1.3 + 50)
-        fast = rng.random(n) < a
-        gaps = rng.exponential(1, n) / np.where(fast, 2 * a * rate, 2 * (1 - a) * rate)
-        keys.append(np.full(n, o))
-        times.append(np.cumsum(gaps))
-    keys, times = np.concatenate(keys), np.concatenate(times)
-    order = np.argsort(times)
-    return Trace(keys[order][:requests])
-
-
-@pytest.mark.slow(after=1)
-@pytest.mark.parametrize("policy", ["lru", "fifo"])
-def test_bursty_requests(policy):
-    law = Zipf(2000, 0.8)
-    replays = [
-        simulate(renewal_trace(law.pmf(np.arange(law.n)), 4.0, 300_000, seed), policy, 150, warmup=0.4).hit_ratio
-        for seed in range(3)
-    ]
-    noise = np.std(replays, ddof=1) / np.sqrt(3)
-    assert abs(che(law, 150, policy, burstiness=4.0).hit_ratio - np.mean(replays)) < 4e-3 + 4 * noise
-    assert che(law, 150, policy, burstiness=1.0 + 1e-9).hit_ratio == pytest.approx(che(law, 150, policy).hit_ratio)
-
-
 @settings(max_examples=40, deadline=None)
 @given(
     st.integers(1, 5000), st.floats(0, 2), st.floats(0.01, 1.2), st.sampled_from(["lru", "fifo", "lfu", "qlru", "klru"])
@@ -329,11 +300,6 @@ LAW = Zipf(10, 1.0)
         (lambda: che(LAW, 3, "qlru", q=0), r"q must be above 0, or nothing is ever cached \(got 0\)"),
         (lambda: che(LAW, 3, "qlru", q=2), r"q must .*got 2"),
         (lambda: che(LAW, 3, "klru", k=0), r"k must .*got 0"),
-        (lambda: che(LAW, 3, burstiness=0.5), r"burstiness must .*got 0.5"),
-        (
-            lambda: che(LAW, 3, "qlru", burstiness=2),
-            "burstiness must be 1 for qlru; it is modelled only for lru, fifo and random",
-        ),
         (
             lambda: che(LAW, 3, object_sizes=[1, 2]),
             r"object_sizes must have one value above 0 for each of the 10 objects \(got 2 values\)",

@@ -214,8 +214,8 @@ ADMISSIONS = [
     cache.AdaptSize(100),
 ]
 ARGUMENTS = [  # a value and another one, or a value that only selects the mode
-    (cache.che, CACHE | {"policy": ("lru", "fifo"), "object_size": (None, 2), "burstiness": (1, 5)}),
-    (cache.che, CACHE | {"policy": "qlru", "q": (0.1, 0.5), "burstiness": (1, Refused(5, "for qlru"))}),
+    (cache.che, CACHE | {"policy": ("lru", "fifo"), "object_size": (None, 2)}),
+    (cache.che, CACHE | {"policy": "qlru", "q": (0.1, 0.5)}),
     (cache.che, CACHE | {"policy": "klru", "k": (2, 3), "object_sizes": (None, np.arange(1, 201))}),
     (cache.che_curve, {"popularity": KEYS, "policy": ("lru", "lfu"), "object_size": (1, 2), "sizes": ([5], [10])}),
     (cache.observed_curve, {"size": (100, 200), "hit_ratio": (0.5, 0.9), "ttl": (10, 20), "rate": (10, 20)}),

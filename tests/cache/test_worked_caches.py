@@ -62,20 +62,6 @@ def test_lfu_keeps_a_part_of_the_last_object():
     assert result.byte_miss_ratio == pytest.approx(2 * 80 / (2 * 100 + 20))
 
 
-def test_fifo_with_bursts_counts_the_requests_during_one_stay():
-    """Gaps have the rate 1.6 p with probability 0.8, else 0.4 p. Their squared variation is 2.125."""
-    result = che(Uniform(10), 3, "fifo", burstiness=2.125)
-
-    def slopes(_, state):
-        fast_share = state[0]
-        rate = 0.16 * fast_share + 0.04 * (1 - fast_share)
-        return [0.8 * rate - 0.16 * fast_share, rate]
-
-    hits = integrate.solve_ivp(slopes, (0, result.characteristic_time), [0.8, 0], rtol=1e-9, atol=1e-12).y[1, -1]
-    assert result.hit_ratio == pytest.approx(hits / (hits + 1))
-    assert result.miss_ratio * result.characteristic_time == pytest.approx(3)  # Little's law
-
-
 def test_an_invalidated_entry_is_served_only_while_it_survives():
     result = ttl_cache(Uniform(4), 6, 2.5, update_rate=0.3, invalidate=True)
     assert result.mean_age == pytest.approx(stats.truncexpon(0.3 * 2.5, scale=1 / 0.3).mean())
