@@ -1,5 +1,7 @@
 """The five laws, for the latency and staleness of replicated stores."""
 
+from dataclasses import replace
+
 import numpy as np
 import pandas as pd
 import pytest
@@ -64,7 +66,7 @@ def figures(store, time=UNITS["1/1000 s"][0], unit=0.001):
 
 def test_every_public_name_has_a_law():
     """The laws read a result through the call that returns it."""
-    results = ["Simulated", "StalenessCurve"]
+    results = ["Simulated"]
     abstract = ["Replicated", "Store"]
     assert names_without_law(replication, __file__) == sorted(results + abstract)
 
@@ -110,9 +112,9 @@ def test_units_of_methods_and_tables(seed):
         store = Replication(3, 2, 1, **legs)
         simulation = store.simulate(2000)
         return [
-            [store.disagreement(after), store.kt_staleness(2, after), store.read_your_writes(after)],
+            store.disagreement(after),
             store.repaired_read_latency(after).mean() / unit,
-            store.staleness_curve([after]).staleness,
+            store.staleness([after]),
             simulation.staleness([time(count) for count in range(20)], r=1),
             simulation.staleness_interval(after),
             simulation.t_visibility(0.99) / unit,
@@ -222,7 +224,7 @@ def test_two_routes_of_tables_and_visibility():
     # The slowest write takes 20 ms, the fastest commit 2 ms, and a read 1 ms.
     visibilities = [result.t_visibility(0.999) for result in (store, cassandra, simulation)]
     assert_same([*visibilities, table["t_visibility_99.9_ms"] / 1000], [0.017] * 4, rel=1e-13)
-    for result in (store, simulation, store.staleness_curve([0]), QuorumSizes(3, LOG, after=pd.Timedelta("1ms"))):
+    for result in (store, simulation, QuorumSizes(3, LOG, after=pd.Timedelta("1ms"))):
         assert_displays(result)
 
 
@@ -273,7 +275,7 @@ def test_arguments_of_sizes_and_versions_count():
     assert_arguments_count(sizes, {"replicas": 3, "answer": Empirical([0.001, 0.02], [9, 1])}, others)
     # Versions are counted for quorums that are chosen at random, whatever the legs, `send_to` and `coordinator` are.
     assert_arguments_count(
-        lambda **arguments: Replication(**arguments, write=LOG).monotonic_reads(1, 1),
+        lambda **arguments: Replication(**arguments, write=LOG).k_staleness(2),
         {"n": 3, "r": 1, "w": 1},
         {"n": 4, "r": 2, "w": 2, "down": [0]},
     )
@@ -308,7 +310,7 @@ def test_dependence_counts_or_warns(name):
         with pytest.raises(UserWarning, match="dependence"):
             call()
     assert store.write_latency().mean() > Replication(3, 2, 1, write=LOG, ack=HOP).write_latency().mean()
-    assert store.stronger_writes().staleness(0) == 0
+    assert replace(store, w=store.w + 1).staleness(0) == 0
     assert Replication(2, 1, 1, write=[legs["write"], LOG], ack=HOP).staleness(0) > 0  # nothing else depends on it
 
 
@@ -351,4 +353,4 @@ def test_worked_ends():
     assert local.staleness(0) == local.simulate(1000).staleness(0) == 0
     assert DynamoDB(write=LOG, consistent=True).simulate(1000).staleness(0) == 0
     strict = Replication(3, 2, 1, write=NEAR, down=[0])
-    assert strict.k_staleness(1) == strict.monotonic_reads(0, 1, strict=True) == 0
+    assert strict.k_staleness(1) == 0

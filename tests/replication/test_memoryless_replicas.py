@@ -58,13 +58,7 @@ def test_exact_figures(n, r, w):
     for frame in (store.to_frame(), replication_table(n, r, w, **LEGS)):
         assert frame[list(expected)].iloc[0].to_dict() == pytest.approx(expected, rel=1e-4)
     assert store.staleness(3 * ms) == pytest.approx(stale_share(n, r, w, 3), rel=1e-4)
-    assert store.monotonic_reads(6, 4) == pytest.approx((math.comb(n - w, r) / math.comb(n, r)) ** 2.5)
-
-
-def test_the_curve_ends_where_one_read_in_ten_thousand_is_stale():
-    curve = Replication(3, 1, 2, **LEGS).staleness_curve().to_frame()
-    assert curve["after_commit_ms"].iloc[-1] == pytest.approx(visibility_ms(3, 1, 2, 0.9999))
-    assert list(curve["stale"]) == pytest.approx([stale_share(3, 1, 2, t) for t in curve["after_commit_ms"]])
+    assert store.k_staleness(2) == pytest.approx((math.comb(n - w, r) / math.comb(n, r)) ** 2)
 
 
 def test_visibility_just_after_the_commit():
@@ -170,7 +164,6 @@ def test_cassandra_adds_half_a_round_trip_to_each_message():
     assert each["write_p99_extra_ms"] == pytest.approx(798 + kth_ms(2, 2, 10, 0.99) - kth_ms(1, 3, 10, 0.99))
     assert [(row["resilience"], row["answers_alone"]) for row in (one, each)] == [(2, True), (0, False)]
     assert store.needed("QUORUM") == {"any": 3}
-    assert store.at("LOCAL_ONE").stronger_reads().reads == "TWO"
 
 
 def test_staleness_with_four_exponential_legs():

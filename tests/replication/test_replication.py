@@ -275,7 +275,7 @@ def test_mixed_disks_of_the_pbs_article():
         assert 1e3 * store.t_visibility(0.999) == pytest.approx(seconds, rel=1e-3)
 
 
-def test_k_staleness_and_monotonic_reads():
+def test_k_staleness():
     def fresh(r, w, k):
         return 1 - Replication(3, r, w, write=Exponential(0.01)).k_staleness(k)
 
@@ -284,11 +284,6 @@ def test_k_staleness_and_monotonic_reads():
     assert fresh(1, 1, 5) > 0.868
     assert fresh(1, 2, 5) > 0.995
     assert fresh(2, 2, 1) == 1.0
-    store = Replication(3, 1, 1, write=Exponential(0.01))
-    assert store.monotonic_reads(3, 1) == pytest.approx((2 / 3) ** 4)
-    assert store.monotonic_reads(3, 1, strict=True) == pytest.approx((2 / 3) ** 3)
-    assert store.kt_staleness(2, 0.005) == pytest.approx(store.staleness(0.005) ** 2)
-    assert store.read_your_writes(0.005) == store.staleness(0.005)
 
 
 def test_known_bugs_of_other_tools_are_absent():
@@ -300,8 +295,6 @@ def test_known_bugs_of_other_tools_are_absent():
     assert slow.read_latency().quantile(0.01) > 1.0
     drawn = slow.simulate(10_000)
     assert drawn.read_quantile(0.01) > 1.0
-    # and takes the chance of k versions for p^k of that at t: only a bound here, and called so
-    assert "upper bound" in (Replication.kt_staleness.__doc__ or "")
 
 
 def test_table_rows_match_individual_replications():
@@ -339,8 +332,6 @@ def test_one_pass_is_the_same_for_any_number_of_threads_and_has_intervals():
     )
     assert len(one.to_frame()) == 9
     assert one.plot().get_xlabel()
-    assert store.staleness_curve().plot().get_ylabel()
-    assert len(store.staleness_curve([0.0, 0.01]).to_frame()) == 2
 
 
 def test_simulation_preserves_gaps_and_point_masses():
@@ -444,35 +435,20 @@ def test_prices_of_levels():
 
 @pytest.mark.slow(after=3)
 @pytest.mark.parametrize(
-    ("store", "level", "copies", "resilience", "reads", "writes"),
+    ("store", "level", "resilience"),
     [
-        (Replication(3, 1, 2, write=LEG), ("r = 1", "w = 2"), 3, (2, 1), ["r = 2", "r = 3"], ["w = 3"]),
-        (Replication(3, 2, 3, write=LEG, send_to="r"), ("r = 2", "w = 3"), 2, (1, 0), ["r = 3"], []),
-        (Replication(3, 1, 1, write=LEG, down=[0]), ("r = 1", "w = 1"), 3, (1, 1), ["r = 2"], ["w = 2"]),
-        (
-            cassandra(reads="LOCAL_ONE", writes="LOCAL_QUORUM"), ("LOCAL_ONE", "LOCAL_QUORUM"), 1, (2, 1),
-            ["TWO", "THREE", "QUORUM", "EACH_QUORUM", "ALL"], ["QUORUM", "EACH_QUORUM", "ALL"],
-        ),
-        (
-            Cassandra(PLACES, {"us": 1}, local="us", reads="ONE", writes="ALL", write=LEG), ("ONE", "ALL"), 1, (0, 0),
-            [], [],
-        ),
-        (
-            DynamoDB(write=LEG), ("eventually consistent", "w = 2"), 1, (2, 1), ["strongly consistent"], [],
-        ),
+        (Replication(3, 1, 2, write=LEG), "r = 1", (2, 1)),
+        (Replication(3, 2, 3, write=LEG, send_to="r"), "r = 2", (1, 0)),
+        (Replication(3, 1, 1, write=LEG, down=[0]), "r = 1", (1, 1)),
+        (cassandra(reads="LOCAL_ONE", writes="LOCAL_QUORUM"), "LOCAL_ONE", (2, 1)),
+        (Cassandra(PLACES, {"us": 1}, local="us", reads="ONE", writes="ALL", write=LEG), "ONE", (0, 0)),
+        (DynamoDB(write=LEG), "eventually consistent", (2, 1)),
     ],
     ids=lambda value: type(value).__name__,
-)  # fmt: skip
-def test_stores_share_one_interface(store, level, copies, resilience, reads, writes):
-    assert (store.read_level, store.write_level) == level
-    assert store.copies_read == copies
+)
+def test_stores_share_one_interface(store, level, resilience):
+    assert store.read_level == level
     assert (store.read_resilience, store.write_resilience) == resilience
-    for kind, names in (("read", reads), ("write", writes)):
-        found, other = [], store
-        while (other := getattr(other, f"stronger_{kind}s")()) is not None:
-            found.append(getattr(other, f"{kind}_level"))
-            assert type(other) is type(store)
-        assert found == names
     assert store.read_latency().mean() > 0 < store.write_latency().mean()
     assert store.strict == (store.t_visibility(1 - 1e-9) == 0)
     assert store.staleness(0.0) >= store.staleness(1 * ms)
@@ -584,7 +560,6 @@ EXP = Exponential(1 * ms)
             ValueError,
             "k, the number of versions, must be an integer from 1 to 2147483648",
         ),
-        (lambda: Replication(3, 1, 1, write=EXP).monotonic_reads(1, 0), ValueError, r"reads per second must .*got 0"),
         (
             lambda: Replication(3, 1, 1, write=Empirical(np.arange(100.0))).t_visibility(0.999, samples=1000),
             ValueError,

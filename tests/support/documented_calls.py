@@ -41,7 +41,7 @@ retry(Exponential(0.01), 0.02, 3, [0.005, 0.05]), correlated([Exponential(0.001)
     "replication": """
 legs = [Exponential(0.001), Exponential(0.002), Exponential(0.02)]
 store = Replication(3, 1, 1, write=legs, read=Exponential(0.001), coordinator=0, down=[1])
-store.kt_staleness(2, 0.001), store.monotonic_reads(10.0, 5.0), store.staleness_curve([0.001, 0.01])
+store.k_staleness(2), store.staleness([0.001, 0.01])
 run = store.simulate(2000)
 run.staleness(0.001), run.t_visibility_interval(0.9), run.read_quantile(0.9)
 ReplicationMixture([store, Replication(3, 2, 1, write=legs)], [0.9, 0.1])

@@ -2,10 +2,10 @@
 
 A `Replication` waits for `r` of `n` replicas to read and for `w` to write. `Cassandra` models consistency levels across
 data centres, and `DynamoDB` has a leader. All implement `Store`: latency (`read_latency`, `write_latency`), staleness
-(`staleness`, `t_visibility`), fault tolerance (`read_resilience`, `write_resilience`) and the next stronger level
-(`stronger_reads`, `stronger_writes`). The t-visibility is the time after a write until reads are fresh. Latency is
-exact. Staleness is integrated numerically, or simulated for measured delays. `Simulated` provides a Monte Carlo
-cross-check. `QuorumSizes` chooses the quorum sizes, and `replication_table` compares many settings.
+(`staleness`, `t_visibility`) and fault tolerance (`read_resilience`, `write_resilience`). The t-visibility is the time
+after a write until reads are fresh. Latency is exact. Staleness is integrated numerically, or simulated for measured
+delays. `Simulated` provides a Monte Carlo cross-check. `QuorumSizes` chooses the quorum sizes, and `replication_table`
+compares many settings.
 
 `write`, `ack`, `read` and `response` are one-way latencies. `write` is required, and each of the others defaults to the
 one before it. If you have a replica's whole response time, the latency of a quorum is
@@ -28,7 +28,6 @@ lazy from .cassandra import Level as Level
 lazy from .cassandra import answers_needed as answers_needed
 lazy from .quorum_sizes import QuorumSizes as QuorumSizes
 lazy from .replicated import Replicated as Replicated
-lazy from .replicated import StalenessCurve as StalenessCurve
 lazy from .replication import DynamoDB as DynamoDB
 lazy from .replication import Replication as Replication
 lazy from .replication import ReplicationMixture as ReplicationMixture

@@ -1,9 +1,8 @@
 """The interface that `Replication`, `Cassandra` and `DynamoDB` share."""
 
 from abc import abstractmethod
-from collections.abc import Mapping
-from dataclasses import dataclass, replace
-from typing import Any, Literal, NamedTuple, Self
+from dataclasses import dataclass
+from typing import Literal, NamedTuple
 
 from ..display import Shown
 from ..latency import Latency
@@ -17,8 +16,6 @@ class Wait(NamedTuple):
     level: str
     resilience: int
     """The number of arbitrary replica failures that requests tolerate."""
-    stronger: Mapping[str, Any] | None
-    """The attributes of the store that differ at the next level; None if there is none."""
 
 
 @dataclass(frozen=True)
@@ -33,8 +30,8 @@ class Store(Shown):
     >>> from scalemodel.latency import Exponential
     >>> from scalemodel.replication import Replication
     >>> store = Replication(3, r=1, w=2, write=Exponential(0.010))
-    >>> store.read_level, store.stronger_reads().read_level, store.read_resilience, store.stronger_reads().strict
-    ('r = 1', 'r = 2', 2, True)
+    >>> store.read_level, store.read_resilience, store.strict
+    ('r = 1', 2, False)
     """
 
     @abstractmethod
@@ -86,11 +83,6 @@ class Store(Shown):
     def strict(self) -> bool:
         """Whether a read always sees the last committed write."""
 
-    @property
-    @abstractmethod
-    def copies_read(self) -> float:
-        """How many replicas a read is sent to."""
-
     @abstractmethod
     def _wait(self, side: Side) -> Wait:
         """Return what reads or writes wait for; the other properties follow from it."""
@@ -101,11 +93,6 @@ class Store(Shown):
         return self._wait("reads").level
 
     @property
-    def write_level(self) -> str:
-        """What a write waits for, such as "w = 2" or "LOCAL_QUORUM"."""
-        return self._wait("writes").level
-
-    @property
     def read_resilience(self) -> int:
         """The number of arbitrary replica failures that reads tolerate, beyond those already down."""
         return self._wait("reads").resilience
@@ -114,13 +101,3 @@ class Store(Shown):
     def write_resilience(self) -> int:
         """The number of arbitrary replica failures that writes tolerate, beyond those already down."""
         return self._wait("writes").resilience
-
-    def stronger_reads(self) -> Self | None:
-        """Return the store with the next stronger read level, or None if there is none."""
-        changed_fields = self._wait("reads").stronger
-        return None if changed_fields is None else replace(self, **changed_fields)
-
-    def stronger_writes(self) -> Self | None:
-        """Return the store with the next stronger write level, or None if there is none."""
-        changed_fields = self._wait("writes").stronger
-        return None if changed_fields is None else replace(self, **changed_fields)

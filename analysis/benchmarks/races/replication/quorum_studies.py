@@ -5,6 +5,8 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import Any
 
+import numpy as np
+
 from scalemodel.latency import Constant, Empirical, Latency, LogNormal, from_percentiles
 from scalemodel.replication import Replication
 
@@ -45,6 +47,10 @@ def partial_quorums(*replica_counts: int) -> list[Replication]:
     return [store for store in settings(replica_counts, write=disk(), ack=network()) if not store.strict]
 
 
+def staleness_curve(store: Replication) -> Any:
+    return store.staleness(np.append(0.0, np.geomspace(1e-3, 1.0, 48) * store.t_visibility(0.9999)))
+
+
 STUDIES: dict[str, Callable[[], Any]] = {
     "latency of all R and W, fitted": lambda: latencies([3, 5], write=disk(), ack=network()),
     "latency of all R and W, one sample": latencies_of_round_trips,
@@ -55,7 +61,7 @@ STUDIES: dict[str, Callable[[], Any]] = {
     "time until reads are fresh for 13 settings": lambda: [
         store.t_visibility(0.999) for store in partial_quorums(3, 5)
     ],
-    "staleness curves of 3 settings": lambda: [store.staleness_curve() for store in partial_quorums(3)],
+    "staleness curves of 3 settings": lambda: [staleness_curve(store) for store in partial_quorums(3)],
 }
 
 if __name__ == "__main__":
