@@ -1,8 +1,5 @@
 """Quorum expressions against brute force."""
 
-import itertools
-
-import numpy as np
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -90,13 +87,9 @@ def test_expressions_are_written_in_the_simplest_way():
     assert parse("majority(a, b, c)", [Node("a", 5.0), b, c]).nodes[0].read_capacity == 5
 
 
-def test_is_quorum_takes_sets_lists_of_sets_and_arrays():
+def test_is_quorum_takes_nodes_and_names():
     system = QuorumSystem(reads=A * B + C * D * E)
-    table = np.array(list(itertools.product([False, True], repeat=5)))
-    expected = [system.is_read_quorum([n for n, up in zip("abcde", row, strict=True) if up]) for row in table]
-    assert system.is_read_quorum(table).tolist() == expected
-    assert system.is_read_quorum(table.reshape(4, 8, 5)).shape == (4, 8)
-    assert system.is_write_quorum([{"a", "c"}, {A, B}]).tolist() == [True, False]
+    assert [system.is_write_quorum(nodes) for nodes in ({"a", "c"}, {A, B})] == [True, False]
     assert system.is_read_quorum({"a", "b"}) is True
     assert system.is_read_quorum([]) is False
 

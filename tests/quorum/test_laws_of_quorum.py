@@ -134,7 +134,7 @@ def test_order_and_form_of_searches(seed):
 def test_two_routes_of_systems(name, seed):
     system = (SYSTEMS | ORDERED_SYSTEMS)[name](drawn_nodes(round_draws(seed), kind="log"))
     states = np.array(list(itertools.product([False, True], repeat=len(system.nodes))))
-    blocked = states[~system.is_read_quorum(states)]
+    blocked = states[[not system.is_read_quorum(itertools.compress(system.nodes, state)) for state in states]]
     assert_same(system.unavailability(0.1).read, np.where(blocked, 0.9, 0.1).prod(axis=1).sum())
     assert system.read_resilience == (~blocked).sum(axis=1).min() - 1
     outcomes = np.array(list(itertools.product(*(node.latency.atoms[0] for node in system.nodes))))

@@ -94,10 +94,6 @@ mpl.use("Agg")
         (lambda: MAJORITY.capacity(0.5, mean="median"), r"mean must .*got 'median'"),
         (lambda: MAJORITY.is_read_quorum(["a", "x"]), "unknown node 'x'"),
         (
-            lambda: MAJORITY.is_read_quorum(np.ones((2, 4), bool)),
-            r"the last axis of nodes must have one entry for each of the 5 nodes \(got shape \(2, 4\)\)",
-        ),
-        (
             lambda: MAJORITY.make_strategy({"ab": 1}, {"abc": 1}),
             r"\['a', 'b'\] is not a quorum for reads, which need choose\(3, a, b, c, d, e\)",
         ),
@@ -252,19 +248,15 @@ def test_result_titles_tables_and_plots():
 def test_booleans_by_name_say_which_nodes_are_up(form, up, expected):
     system = QuorumSystem(reads=majority([A, B, C]))
     assert system.is_read_quorum(form(up)) is expected
-    assert system.is_write_quorum([form(up)]).tolist() == [expected]
+    assert system.is_write_quorum(form(up)) is expected
     assert system.reads.is_quorum(form(up)) is expected
 
 
-def test_a_frame_has_a_set_of_nodes_in_each_row():
+def test_a_frame_is_no_set_of_nodes():
     system = QuorumSystem(reads=A * B + C)
     up = pd.DataFrame({"c": [False, True, False], A: [True, False, False]})
-    assert system.is_read_quorum(up).tolist() == [False, True, False]
-    assert system.is_read_quorum(up.assign(b=True)).tolist() == [True, True, False]
-    with pytest.raises(ValueError, match="unknown node 'z'"):
-        system.is_read_quorum(up.assign(z=True))
     with pytest.raises(TypeError, match="must be a list of nodes"):
-        system.reads.is_quorum(up)
+        system.is_read_quorum(up)
 
 
 def test_responses_by_node_and_a_column_of_names_list_the_nodes_that_are_up():
@@ -277,8 +269,3 @@ def test_responses_by_node_and_a_column_of_names_list_the_nodes_that_are_up():
 def test_either_axis_of_a_front_can_be_chosen_alone(axes):
     ax = pareto(3, 0.5, ["load", "resilience"]).plot(**axes)
     assert (ax.get_xlabel(), ax.get_ylabel()) == ("node failures tolerated", "capacity (requests/s)")
-
-
-def test_a_mapping_of_quorums_gets_an_answer_for_each():
-    system = QuorumSystem(reads=majority(map(Node, "abc")))
-    assert system.is_read_quorum({("a", "b"): 0.5, ("a",): 0.5}).tolist() == [True, False]
