@@ -197,13 +197,12 @@ def test_contributions_name_what_to_fix():
     cluster = Topology(list("abcd"), places={"zone": list("xxyy"), "power": list("pqpq")})
     failures = Failures({"a": 0.2, "b": 1e-4, "c": 1e-4, "d": 1e-4}, zone={"x": 1e-5, "y": 1e-3}, power=1e-6)
     found = unavailability((choose(1, nodes_of(cluster)), choose(3, nodes_of(cluster))), cluster, failures)
-    assert found.by_domain.cause[0] == "zone y"
-    assert set(found.by_domain.cause) >= {"node a", "zone x", "power p"}
-    row = found.by_domain.set_index("cause").loc["zone y"]
+    assert found.contributions.cause[0] == "zones"
+    row = found.contributions.set_index("cause").loc["zones"]
     less = unavailability(
         (choose(1, nodes_of(cluster)), choose(3, nodes_of(cluster))),
         cluster,
-        Failures(failures.node, zone={"x": 1e-5, "y": 0.0}, power=1e-6),
+        Failures(failures.node, power=1e-6),
     )
     assert row.write_unavailability_without == pytest.approx(less.write, rel=1e-14)
     assert row.write_share == pytest.approx(1 - less.write / found.write, rel=1e-12)
@@ -403,10 +402,6 @@ def test_results_can_be_displayed():
     parts = partition_unavailability(SYSTEM, THREE, 1e-3, USUAL, leader="n0")
     assert parts.title in parts._repr_html_()
     assert parts.plot().get_ylabel() == "unavailability"
-    with pytest.raises(
-        ValueError, match="82 domains and nodes are too many to list: use contributions, which groups them by"
-    ):
-        _ = unavailability(majority(nodes_of(in_zones(40, 40))), in_zones(40, 40)).by_domain
     assert k_of_n_unavailability(2, [1e-3] * 3) == pytest.approx(unavailability(SYSTEM, THREE, 1e-3).write, rel=1e-14)
 
 
