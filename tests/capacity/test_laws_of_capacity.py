@@ -66,7 +66,6 @@ def queues(draw, time, unit):
     service = draw()
     curve = capacity.LoadCurve(2, Exponential(service * unit))
     return [
-        capacity.MMc(1 / unit, 1 / unit, 2).drained_after(3 / unit, time(service)) / unit,
         curve.sf([0.5], [time(2 * service)]),
         curve.highest_utilisation(0.99, time(10 * service)),
     ]

@@ -144,10 +144,6 @@ def test_above_the_capacity_the_queue_grows():
     assert (queue.growth, queue.mean_wait) == (500, math.inf)
     assert "grows by 500 requests/s" in queue.title
     assert queue.to_frame()["response_p99_ms"][0] == math.inf
-    assert queue.drained_after(2000, 60) == math.inf
-    calm = MMc(750, 100, 10)
-    assert calm.drained_after(2000, 60) == pytest.approx(240)
-    assert calm.drained_after(900, 60) == 0
 
 
 @pytest.mark.parametrize(

@@ -66,7 +66,7 @@ def test_phi_accrual_has_an_equivalent_timeout():
     # lost heartbeats widen the window's law
     assert PhiAccrual(1.0, 8.0, loss=0.05).timeout > PhiAccrual(1.0, 8.0).timeout + 0.7
     noisy = PhiAccrual(1.0, 3.0, LogNormal(0.1, 1.0), least_deviation=0.0)
-    fixed = noisy.as_fixed_timeout()
+    fixed = FixedTimeout(1.0, noisy.timeout, LogNormal(0.1, 1.0))
     assert (fixed.mistake_rate, fixed.detection.mean()) == (noisy.mistake_rate, noisy.detection.mean())
 
 

@@ -283,4 +283,4 @@ def test_the_times_of_a_load_may_be_durations():
     hour = pd.Timedelta(hours=1)
     day = workload.DiurnalLoad(100, 1.5, period=24 * hour, peak_at=14 * hour)
     assert day.requests(hour, 25 * hour) == pytest.approx(100 * 86_400)
-    assert workload.SpikeLoad.to_peak(100, 3, hour, hour) == workload.SpikeLoad.to_peak(100, 3, 3600, 3600)
+    assert workload.SpikeLoad(100, hour, hour, 3) == workload.SpikeLoad(100, 3600, 3600, 3)

@@ -64,7 +64,7 @@ down_from_afr(0.02, 3600.0), replica_counts(1e-4, Failures(0.001), [3, 5], [1, 3
     "consensus": """RaftElection(["a", "b", "c"], priorities=[1, 2, 9], logs=[3, 1, 2])""",
     "workload": """
 Empirical([1, 2, 9], ["a", "b", "c"]).grown(2.5), EmpiricalSize([100, 2000, 300], [6, 1, 3])
-DiurnalLoad(1000.0, 1.5, 3600.0, 600.0).requests(60.0, 900.0), SpikeLoad.to_peak(100.0, 2.0, 60.0, 30.0, 600.0)
+DiurnalLoad(1000.0, 1.5, 3600.0, 600.0).requests(60.0, 900.0), SpikeLoad(100.0, 60.0, 30.0, 2.0, 600.0)
 """,
     "capacity": """LagScaler().desired(3, 500.0, 12), erlang_c([10, 20], [8.0, 12.0])""",
     "resilience": """critical_load(Policy(), 10_000.0, 20)""",

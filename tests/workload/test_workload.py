@@ -380,7 +380,7 @@ LOADS = [
     DIURNAL + ConstantLoad(100) + DiurnalLoad(50, 2, period=12 * hours, peak_at=-1 * hours),
     ConstantLoad(1) + ConstantLoad(2),
     DiurnalLoad(1000, 2.2, peak_at=20 * hours),
-    DiurnalLoad(30, 6, period=7 * days) + SpikeLoad.to_peak(DIURNAL, 3, at=9 * hours, duration=5 * hours),
+    DiurnalLoad(30, 6, period=7 * days) + SpikeLoad(DIURNAL, at=9 * hours, duration=5 * hours, factor=2),
     1.4 * STEPS,
 ]
 
@@ -463,14 +463,6 @@ def test_the_wave_of_a_high_peak_begins_where_the_sinusoid_ends():
     np.testing.assert_allclose(
         DiurnalLoad(100, 2).rate(t), 100 - 100 * np.cos(2 * np.pi * (t / days - 1 / 12)), atol=1e-9
     )
-
-
-def test_a_spike_can_be_given_as_a_multiple_of_the_mean():
-    friday = SpikeLoad.to_peak(DIURNAL, 3, at=9 * hours, duration=5 * hours)
-    t = np.linspace(9 * hours, 14 * hours - 1e-3, 1001)
-    assert friday.rate(t).max() == pytest.approx(3000, rel=1e-6)
-    assert friday.peak() == pytest.approx(3000)
-    np.testing.assert_allclose(friday.rate(t) / DIURNAL.rate(t), friday.factor)
 
 
 def test_growth_multiplies_a_load():
@@ -662,11 +654,6 @@ NAN, INF = math.nan, math.inf
         (lambda: DiurnalLoad(1, 1.5, period=0), r"period must .*got 0"),
         (lambda: DiurnalLoad(1, 1.5, peak_at=INF), r"peak_at must .*got inf"),
         (lambda: SpikeLoad(1, -1, 5, 2), r"at must .*got -1"),
-        (lambda: SpikeLoad.to_peak(1, 3, 0, 0), r"duration must .*got 0"),
-        (
-            lambda: SpikeLoad.to_peak(0, 3, 0, 5),
-            "the base load is zero during the spike and cannot be scaled; move the spike to another time",
-        ),
         (lambda: -1 * DIURNAL, r"the load factor must be 0 or more \(got -1\)"),
         (
             lambda: DIURNAL.grown(-2, 1),

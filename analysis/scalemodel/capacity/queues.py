@@ -102,30 +102,6 @@ class Queue(Shown):
         """Requests per second by which the queue grows; 0 if the servers keep up."""
         return max(0.0, self.arrival_rate - self.capacity)
 
-    def drained_after(self, peak_rate: float, seconds: float) -> float:
-        """Return the time in seconds to drain the backlog after a peak.
-
-        Parameters
-        ----------
-        peak_rate, seconds : float
-            The requests per second during the peak, and its duration. The rate is `arrival_rate` before and after the
-            peak. Random queueing is ignored, because it is small compared with the backlog of an overload.
-
-        Examples
-        --------
-        A minute at twice the capacity, with a fifth of the capacity to spare:
-
-        >>> from scalemodel.capacity.exponential_queues import MMc
-        >>> round(MMc(800, service_rate=1000, c=1).drained_after(2000, 60), 6)
-        300.0
-        """
-        backlog = max(0.0, _check.positive(peak_rate, "peak_rate", _RATE_HINT) - self.capacity)
-        backlog *= _check.duration(seconds, "seconds")
-        spare_capacity = self.capacity - self.arrival_rate
-        if not backlog:
-            return 0.0
-        return backlog / spare_capacity if spare_capacity > 0 else math.inf
-
     @property
     def title(self) -> str:
         """The verdict in one line."""

@@ -250,10 +250,6 @@ class PhiAccrual(FixedTimeout):
         roots = np.roots([0.070566, 0.0, 1.5976, log_odds])
         return mean_gap + self.pause + deviation * float(roots[np.abs(roots.imag) < 1e-9].real[0])
 
-    def as_fixed_timeout(self) -> FixedTimeout:
-        """Return the equivalent fixed timeout once the window is full."""
-        return FixedTimeout(self.interval, self.timeout, self.network, self.loss)
-
 
 @dataclass(frozen=True, init=False, eq=False, repr=False)
 class Swim(FailureDetector):

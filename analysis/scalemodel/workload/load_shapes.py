@@ -150,12 +150,6 @@ class SpikeLoad(Load):
     >>> sale = SpikeLoad(base=100.0, at=12 * hours, duration=1 * hours, factor=10.0)
     >>> sale.peak(), sale.mean(), sale.quantile(0.95)
     (1000.0, 137.5, np.float64(100.0))
-
-    An event such as Black Friday is often specified as a multiple of the normal mean load:
-
-    >>> day = DiurnalLoad(mean=1000.0, peak_to_mean=2.2)
-    >>> SpikeLoad.to_peak(day, 3.0, at=10 * hours, duration=8 * hours).peak()
-    3000.0
     """
 
     base: Load | float
@@ -176,27 +170,6 @@ class SpikeLoad(Load):
                 "longer period or an earlier spike"
             )
         check_period(self._base, self.period)
-
-    @classmethod
-    def to_peak(
-        cls, base: Load | float, peak_to_mean: float, at: float, duration: float, period: float = 1 * days
-    ) -> SpikeLoad:
-        """Return the spike whose highest rate is `peak_to_mean` times the mean of the base."""
-        unscaled = cls(base, at, duration, 1.0, period)
-        highest_rate = unscaled._base._highest_rate(
-            unscaled.at, unscaled.at + _check.positive(unscaled.duration, "duration")
-        )
-        if not highest_rate > 0:
-            raise InputError(
-                "the base load is zero during the spike and cannot be scaled; move the spike to another time"
-            )
-        return cls(
-            base,
-            at,
-            duration,
-            _check.number(peak_to_mean, "peak_to_mean") * unscaled._base.mean() / highest_rate,
-            period,
-        )
 
     @property
     def _base(self) -> Load:
