@@ -23,7 +23,7 @@ from scalemodel.cache import (
     tandem,
     ttl_cache,
 )
-from scalemodel.workload import Empirical, HotSet, LogNormalSize, Uniform, Zipf
+from scalemodel.workload import Empirical, HotSet, Uniform, Zipf
 
 # --- small and exact --------------------------------------------------------------------------------------------------
 
@@ -116,29 +116,21 @@ def test_lfu_keeps_the_most_popular():
     law = Zipf(5000, 0.9)
     assert che(law, 300, "lfu").hit_ratio == pytest.approx(float(law.head(300)), abs=1e-12)
     assert all(che(law, 300, policy).hit_ratio < che(law, 300, "lfu").hit_ratio for policy in ("lru", "fifo", "klru"))
-    by_bytes = che(Zipf(4, 1.0), 30, "lfu", object_sizes=[100, 10, 10, 10])
-    assert by_bytes.hits.tolist() == [0, 1, 1, 1]
 
 
 @pytest.mark.weekly
 def test_a_billion_objects_are_computed_in_groups():
     law = Zipf(2_000_000, 0.9)
     in_groups = che(law, 10_000)
-    one_by_one = che(law, 10_000, object_sizes=np.ones(law.n))
-    assert in_groups.hit_ratio == pytest.approx(one_by_one.hit_ratio, abs=1e-5)
+    p = law.pmf(np.arange(law.n))
+    cached = -np.expm1(-p * in_groups.characteristic_time)
+    assert cached.sum() == pytest.approx(10_000, rel=1e-4)
+    assert in_groups.hit_ratio == pytest.approx(p @ cached, abs=1e-5)
     assert che(Zipf(10**9, 0.9), 10**6).counts.sum() == 10**9
 
 
-def test_object_sizes():
+def test_object_size():
     law = Zipf(3000, 0.8)
-    trace = irm_trace(law, 600_000, object_size=LogNormalSize(1000, 0.8), seed=5)
-    sizes = np.empty(law.n)
-    sizes[trace.names] = trace.object_sizes
-    sizes[np.setdiff1d(np.arange(law.n), trace.names)] = 1000
-    room = trace.footprint_bytes // 10
-    model, replay = che(law, room, object_sizes=sizes), simulate(trace, "lru", room, "bytes", warmup=0.3)
-    assert model.hit_ratio == pytest.approx(replay.hit_ratio, abs=4e-3)
-    assert model.byte_hit_ratio == pytest.approx(replay.byte_hit_ratio, abs=4e-3)
     assert che(law, 300).hit_ratio == pytest.approx(che(law, 300 * 512, object_size=512).hit_ratio, abs=1e-9)
 
 
@@ -300,14 +292,6 @@ LAW = Zipf(10, 1.0)
         (lambda: che(LAW, 3, "qlru", q=0), r"q must be above 0, or nothing is ever cached \(got 0\)"),
         (lambda: che(LAW, 3, "qlru", q=2), r"q must .*got 2"),
         (lambda: che(LAW, 3, "klru", k=0), r"k must .*got 0"),
-        (
-            lambda: che(LAW, 3, object_sizes=[1, 2]),
-            r"object_sizes must have one value above 0 for each of the 10 objects \(got 2 values\)",
-        ),
-        (
-            lambda: che(LAW, 3, object_sizes=np.ones(10), object_size=1),
-            "pass either object_size or object_sizes, not both",
-        ),
         (lambda: exact_lru([0.5, 0.6], 1), r"probabilities must all be above 0 and sum to 1 \(got a sum of 1.1\)"),
         (
             lambda: exact_lru(np.ones(21) / 21, 2),

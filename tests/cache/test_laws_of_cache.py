@@ -216,7 +216,7 @@ ADMISSIONS = [
 ARGUMENTS = [  # a value and another one, or a value that only selects the mode
     (cache.che, CACHE | {"policy": ("lru", "fifo"), "object_size": (None, 2)}),
     (cache.che, CACHE | {"policy": "qlru", "q": (0.1, 0.5)}),
-    (cache.che, CACHE | {"policy": "klru", "k": (2, 3), "object_sizes": (None, np.arange(1, 201))}),
+    (cache.che, CACHE | {"policy": "klru", "k": (2, 3)}),
     (cache.che_curve, {"popularity": KEYS, "policy": ("lru", "lfu"), "object_size": (1, 2), "sizes": ([5], [10])}),
     (cache.observed_curve, {"size": (100, 200), "hit_ratio": (0.5, 0.9), "ttl": (10, 20), "rate": (10, 20)}),
     *(
@@ -274,7 +274,7 @@ def test_arguments_count(model, values):
 ENDS_OF_CHE = {
     "q of 1": lambda size: cache.che(KEYS, size, "qlru", q=1).hit_ratio,
     "k of 1": lambda size: cache.che(KEYS, size, "klru", k=1).hit_ratio,
-    "equal sizes": lambda size: cache.che(KEYS, 10 * size, object_sizes=[10] * 200).hit_ratio,
+    "equal sizes": lambda size: cache.che(KEYS, 10 * size, object_size=10).hit_ratio,
     "no expiry": lambda size: cache.expiring_lru(KEYS, size, 100).hit_ratio,
     "one cache": lambda size: 1 - cache.tandem(KEYS, [size]).miss_ratio,
     "a tiny root": lambda size: 1 - cache.cache_tree(KEYS, [size], 0.001).miss_ratio,

@@ -56,12 +56,6 @@ def test_the_popularity_of_the_misses():
     assert misses.quantile([first_share - 0.01, first_share + 0.01]).tolist() == [0, 1]
 
 
-def test_lfu_keeps_a_part_of_the_last_object():
-    result = che(TWO_OBJECTS, 40, "lfu", object_sizes=[100, 20])
-    assert result.hits == pytest.approx([0.2, 1])
-    assert result.byte_miss_ratio == pytest.approx(2 * 80 / (2 * 100 + 20))
-
-
 def test_an_invalidated_entry_is_served_only_while_it_survives():
     result = ttl_cache(Uniform(4), 6, 2.5, update_rate=0.3, invalidate=True)
     assert result.mean_age == pytest.approx(stats.truncexpon(0.3 * 2.5, scale=1 / 0.3).mean())
@@ -83,6 +77,12 @@ def test_a_ttl_that_each_hit_restarts():
     assert result.hit_ratio == pytest.approx(hits / 4.5)
     assert result.mean_age == pytest.approx(ages / hits)
     assert result.stale_share == pytest.approx(1 - fresh_hits / hits)
+
+
+def test_lfu_keeps_a_part_of_the_last_object():
+    result = che(TWO_OBJECTS, 140, "lfu", object_size=100)
+    assert result.hit_ratio == pytest.approx(TWO_OBJECTS.pmf(0) + 0.4 * TWO_OBJECTS.pmf(1))
+    assert result.byte_miss_ratio == pytest.approx(result.miss_ratio)
 
 
 def test_a_hot_entry_whose_ttl_restarts_is_never_refreshed():

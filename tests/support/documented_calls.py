@@ -53,7 +53,7 @@ system.unavailability({"c": 0.1, "a": 0.01, "b": 0.02}), system.load({0.1: 0.25,
     "cache": """
 trace = Trace([5, 7, 5, 7], [10, 20, 10, 20], [0, 1, 30, 31], [False, True, False, False], [60, 5, 60, 5])
 simulate(trace, "lru", 30, "bytes", ttl=20.0), miss_ratio_curve(trace, sizes=[1, 2]).size_for(hit_ratio=0.25)
-che(Empirical([5, 30, 15, 50]), 100, object_sizes=[10, 20, 400, 80]), che_curve(Zipf(1000, 0.9), sizes=[10, 50]).at(10)
+che(Empirical([5, 30, 15, 50]), 100, object_size=50), che_curve(Zipf(1000, 0.9), sizes=[10, 50]).at(10)
 cache_tree(Zipf(1000, 0.9), [10, 100], 200, [0.8, 0.2])
 """,
     "availability": """
