@@ -446,8 +446,8 @@ ARGUMENTS = {
     ),
     "rebalance_time": (
         lambda **arguments: pl.rebalance_time(pl.movement(RING, RING.remove("a")), **arguments).longest,
-        {"bytes": 1000, "bandwidth_per_node": 100, "streams": 2, "stream_bandwidth": 50},
-        {"bytes": 1, "bandwidth_per_node": 1, "receive": 1, "competing": 1, "streams": 1, "network": 1, "dead": ["a"]},
+        {"bytes": 1000, "bandwidth_per_node": 100},
+        {"bytes": 1, "bandwidth_per_node": 1, "receive": 1, "network": 1, "dead": ["a"]},
     ),
     "disk_use": (
         lambda **arguments: pl.disk_use(RING, **arguments).fullest_after,

@@ -139,7 +139,7 @@ def schedule(movement, bytes, send, receive, slots, quantum):
 @pytest.mark.parametrize("change", [lambda p: p.add("new", zone="a"), lambda p: p.remove("b-2")], ids=["join", "leave"])
 def test_rounds_of_streams_reach_the_bound(change):
     moved = movement(RING, change(RING), 3)
-    time = rebalance_time(moved, 1e9, 2e6, streams=2, stream_bandwidth=1e6)
+    time = rebalance_time(moved, 1e9, 2e6)
     quantum = 1e6 / 20  # what a stream carries in a twentieth of a second
     rounds = schedule(moved, 1e9, 2e6, 2e6, 2, quantum)
     assert rounds / 20 == pytest.approx(time.longest, rel=0.02)
@@ -148,13 +148,13 @@ def test_rounds_of_streams_reach_the_bound(change):
 def test_constant_rates_keep_every_limit():
     moved = movement(RING, RING.add("new", 2.0, zone="b"), 3)
     send = {node: 1e6 * (i + 1) for i, node in enumerate(moved.destinations)}
-    time = rebalance_time(moved, 1e9, send, receive=5e6, competing=5e5)
+    time = rebalance_time(moved, 1e9, send, receive=5e6)
     rates = moved.matrix * 1e9 / time.longest
     nodes = list(moved.destinations)
     for i, source in enumerate(moved.sources):
         rates[i, nodes.index(source)] = 0
-    used_out = [rates[moved.sources.index(node)].sum() / (send[node] - 5e5) for node in moved.sources]
-    used_in = rates.sum(axis=0) / 4.5e6
+    used_out = [rates[moved.sources.index(node)].sum() / send[node] for node in moved.sources]
+    used_in = rates.sum(axis=0) / 5e6
     assert max(*used_out, *used_in) == pytest.approx(1)
 
 
@@ -175,16 +175,13 @@ def test_a_network_can_be_the_bottleneck():
         ({"bandwidth_per_node": -1}, r"bandwidth_per_node must be 0 or more \(got -1\)"),
         (
             {"bandwidth_per_node": 0},
-            r"bandwidth_per_node of n0 must exceed the competing traffic of 0 bytes/s \(got 0\)",
+            r"bandwidth_per_node of n0 must be above 0 \(got 0\)",
         ),
         ({"bandwidth_per_node": {"n0": 1}}, "bandwidth_per_node has no value for node 'n1'"),
         ({"bandwidth_per_node": {"n00": 1}}, r"unknown node 'n00' in bandwidth_per_node; did you mean 'n0'\?"),
         ({"receive": np.nan}, r"receive must .*got nan"),
-        ({"receive": 3, "competing": 3}, r"receive of n0 must exceed the competing traffic of 3 bytes/s \(got 3\)"),
+        ({"receive": 0}, r"receive of n0 must be above 0 \(got 0\)"),
         ({"network": 0}, r"network must .*got 0"),
-        ({"streams": 2}, "streams and stream_bandwidth must be set together; pass both or neither"),
-        ({"streams": 0, "stream_bandwidth": 1}, r"streams must .*got 0"),
-        ({"stream_bandwidth": np.inf, "streams": 1}, r"stream_bandwidth must .*got inf"),
         ({"dead": ["n33"]}, "did you mean 'n3'"),
         (
             {"dead": [f"n{i}" for i in range(5)]},
