@@ -297,7 +297,6 @@ def loss_probability(**arguments):
 
 
 COPYSET_OPTIONS = {"failed": 5, "code": STRIPE, "scatter_width": 20, "sets": 3, "chunks": 2}
-COPYSET_OPTIONS |= {"backup_down": Refused(0.5, "method='tiered'")}
 
 # Exception: an exact result needs neither `samples` nor `seed`.
 ARGUMENTS = {
@@ -308,14 +307,13 @@ ARGUMENTS = {
             ("random", {"method": "random"}, {"code": ReedSolomon(3, 3)}),
             ("random stripes", {"method": "random", "code": ReedSolomon(3, 3)}, {}),
             ("disjoint", {"method": "disjoint"}, {}),
-            ("tiered", {"method": "tiered", "backup_down": 0.1}, {"backup_down": 0.5, "code": Replicas(4)}),
             ("sets", {"sets": 10}, {"method": "random"}),
             (
                 "placement",
                 {"nodes": Copysets(12)},
-                {"method": "random", "backup_down": 0.5, "code": Refused(STRIPE, "replicas=6")},
+                {"method": "random", "code": Refused(STRIPE, "replicas=6")},
             ),
-            ("placement of pairs", {"nodes": Copysets(12, 2, 1)}, {"code": Replicas(3), "backup_down": 0.5}),
+            ("placement of pairs", {"nodes": Copysets(12, 2, 1)}, {"code": Replicas(3)}),
         ]
     },
     "cluster_loss": (

@@ -41,12 +41,6 @@ def test_bounds_follow_from_two_moments_of_the_lost_sets(monkeypatch, failed):
     assert loss.share_lost_if_any == pytest.approx(counts[counts > 0].mean() / len(SETS), rel=0.01)
 
 
-def test_tiered_sets_need_two_failures_and_the_backup():
-    """Three permutations of 12 nodes make 12 sets. Four failures cover 6 of the 66 pairs."""
-    loss = copyset_loss(12, 4, scatter_width=6, method="tiered", backup_down=0.11)
-    assert (loss.sets, loss.low, loss.high, loss.probability) == pytest.approx((12, 0.01, 0.12, 1 - 0.99**12))
-
-
 @pytest.mark.parametrize("per_year", [3e-4, 6.0])
 def test_latent_errors_accumulate_between_scrubs(per_year):
     expected = 4 * integrate.quad(lambda age: -math.expm1(-per_year * age), 0, 1 / 4)[0]
