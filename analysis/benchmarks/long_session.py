@@ -9,7 +9,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from itertools import pairwise
 from pathlib import Path
 
@@ -77,8 +77,9 @@ def longest_signal_delay(model: str) -> float:
 
     nodes = [quorum.Node(f"n{index}", latency=latency.Exponential(0.001 * (1 + index))) for index in range(60)]
     overlapping_majorities = quorum.QuorumSystem(reads=quorum.majority(nodes[:41]) * quorum.majority(nodes[19:]))
-    all_nodes: dict[Iterable[str], float] = {tuple(node.name for node in nodes): 1.0}
-    quorum_latency = overlapping_majorities.make_strategy(all_nodes, all_nodes).latency_law(1.0)
+    all_nodes = np.ones((1, len(nodes)), bool)
+    strategy = quorum.Strategy(overlapping_majorities, all_nodes, np.ones(1), all_nodes, np.ones(1))
+    quorum_latency = strategy.latency_law(1.0)
     calls: dict[str, Callable[[int], object]] = {
         "hashing": lambda size: placement.Rendezvous(2_000).lookup(range(size)),
         "quorum": lambda size: quorum_latency.sf(np.linspace(0, 0.1, size // 20)),

@@ -5,6 +5,7 @@ import itertools
 import numpy as np
 import pandas as pd
 import pytest
+from given_strategies import given_strategy
 from support.laws import (
     UNITS,
     Refused,
@@ -150,7 +151,7 @@ def test_two_routes_of_percentiles(kind, p, seed):
     nodes = drawn_nodes(round_draws(seed), "abcd", kind)
     system = QuorumSystem(choose(2, nodes))
     pairs = itertools.combinations("abcd", 2)
-    best = min(system.make_strategy({pair: 1}, {tuple("abc"): 1}).latency(1, p) for pair in pairs)
+    best = min(given_strategy(system, {pair: 1}, {tuple("abc"): 1}).latency(1, p) for pair in pairs)
     assert_same(system.strategy(1, "percentile", percentile=p).latency(1, p), best)
     assert_same(system.strategy(1, percentile=(p, best)).latency(1, p), best)
 

@@ -2,6 +2,7 @@
 
 import numpy as np
 import pytest
+from given_strategies import given_strategy
 from quorum_examples import MAJORITY, MIX, SECONDS, A, B, C, D, E, close, printed
 from reference import quorum as reference
 
@@ -15,7 +16,7 @@ RANDOM = [
 
 def test_strategy_latency_is_a_mixture_of_slowest_responses():
     system = QuorumSystem(reads=majority(RANDOM))
-    strategy = system.make_strategy({"abc": 3, "cde": 1}, {"abc": 1})
+    strategy = given_strategy(system, {"abc": 3, "cde": 1}, {"abc": 1})
     law = strategy.latency_law(0.5)
     laws = {node.name: node.latency for node in RANDOM}
     quick, slow = slowest([laws[x] for x in "abc"]), slowest([laws[x] for x in "cde"])
@@ -29,7 +30,7 @@ def test_strategy_latency_is_a_mixture_of_slowest_responses():
 
 def test_contacting_extra_nodes_gives_an_order_statistic():
     system = QuorumSystem(reads=choose(3, RANDOM), writes=choose(3, RANDOM))
-    everybody = system.make_strategy({"abcde": 1}, {"abcde": 1})
+    everybody = given_strategy(system, {"abcde": 1}, {"abcde": 1})
     expected = kth_of(3, [node.latency for node in RANDOM])
     t = np.geomspace(1e-4, 1, 50)
     assert np.allclose(everybody.latency_law(0.3).sf(t), expected.sf(t), rtol=1e-12, atol=0)
@@ -38,7 +39,7 @@ def test_contacting_extra_nodes_gives_an_order_statistic():
 
 
 def test_constant_latencies_are_exact():
-    strategy = MAJORITY.make_strategy({"abc": 1, "ade": 1}, {"abe": 1})
+    strategy = given_strategy(MAJORITY, {"abc": 1, "ade": 1}, {"abe": 1})
     assert strategy.latency(1) == close(4, 1e-12)
     assert strategy.latency(1, 0.5) == 3
     assert strategy.latency(1, 0.51) == 5

@@ -4,6 +4,7 @@ import math
 
 import numpy as np
 import pytest
+from given_strategies import given_strategy
 from hypothesis import given
 from hypothesis import strategies as st
 from quorum_examples import close, expressions, named, quick
@@ -89,7 +90,7 @@ def test_cost_and_network_load_can_be_minimised_or_limited():
 def test_given_strategies_and_samples():
     a, b, c, d, e, f = named("abcdef")
     system = QuorumSystem(reads=a * b * c + d * e * f)
-    strategy = system.make_strategy({("a", "b", "c"): 2, (d, e, f): 1}, {"ad": 1, "be": 1, "cf": 1})
+    strategy = given_strategy(system, {"abc": 2, "def": 1}, {"ad": 1, "be": 1, "cf": 1})
     assert strategy.load(1) == close(2 / 3)
     assert strategy.load(0.25) == close(5 / 12)
     assert strategy.node_load(0.25).tolist() == [close(x) for x in (5 / 12,) * 3 + (1 / 3,) * 3]

@@ -93,15 +93,6 @@ mpl.use("Agg")
         ),
         (lambda: MAJORITY.capacity(0.5, mean="median"), r"mean must .*got 'median'"),
         (lambda: MAJORITY.is_read_quorum(["a", "x"]), "unknown node 'x'"),
-        (
-            lambda: MAJORITY.make_strategy({"ab": 1}, {"abc": 1}),
-            r"\['a', 'b'\] is not a quorum for reads, which need choose\(3, a, b, c, d, e\)",
-        ),
-        (lambda: MAJORITY.make_strategy({"abc": -1}, {"abc": 1}), "weights of the reads"),
-        (
-            lambda: MAJORITY.make_strategy({}, {"abc": 1}),
-            r"reads must be a non-empty \{quorum: weight, ...\} mapping \(got \{\}\)",
-        ),
         (lambda: QuorumSystem(reads=majority(named("abc"))).latency(0.5), "node 'a' has no latency"),
         (
             lambda: QuorumSystem(reads=majority(named(f"n{i}" for i in range(31)))).uniform_strategy(),

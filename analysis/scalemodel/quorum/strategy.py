@@ -1,6 +1,6 @@
 """Strategies: the probability of using each quorum, and the resulting load, latency and capacity."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Literal
@@ -10,11 +10,10 @@ lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
 from .._base.arrays import Bools, Floats
-from .._base.check import floats, one_of, share, whole
+from .._base.check import one_of, share, whole
 from ..display import PALETTE, Shown, axes
-from ..errors import InputError
 from ..streams import stream
-from .expression import Node, names_of
+from .expression import Node
 from .flows import Picks
 from .latency import QuorumLatency, warn_about_dependent_nodes
 from .read_fraction import ReadFraction, mix_of
@@ -29,8 +28,8 @@ type Mean = Literal["arithmetic", "harmonic"]
 class Strategy(Shown):
     """A probability distribution over read quorums, and another over write quorums.
 
-    Create one with `QuorumSystem.strategy`, `uniform_strategy` or `make_strategy`. Its methods take a `read_fraction`,
-    which is the fraction of reads or a mapping from such fractions to their probabilities.
+    Create one with `QuorumSystem.strategy` or `uniform_strategy`. Its methods take a `read_fraction`, which is
+    the fraction of reads or a mapping from such fractions to their probabilities.
 
     Attributes
     ----------
@@ -46,9 +45,9 @@ class Strategy(Shown):
     >>> from scalemodel.quorum import Node, QuorumSystem
     >>> a, b, c, d, e, f = map(Node, "abcdef")
     >>> grid = QuorumSystem(reads=a * b * c + d * e * f)
-    >>> strategy = grid.make_strategy({("a", "b", "c"): 2, ("d", "e", "f"): 1}, {"ad": 1, "be": 1, "cf": 1})
+    >>> strategy = grid.uniform_strategy()
     >>> round(strategy.load(1), 4), round(strategy.load(0), 4)
-    (0.6667, 0.3333)
+    (0.5, 0.3333)
     """
 
     system: LazyQuorumSystem
@@ -301,23 +300,3 @@ class Strategy(Shown):
 
     def _members(self, row: Bools) -> list[str]:
         return [node.name for node, member in zip(self.nodes, row, strict=True) if member]
-
-
-def picks_of(quorums: Mapping[Iterable[str], float], system: QuorumSystem, side: Literal["reads", "writes"]) -> Picks:
-    """Parse ``{quorum: weight}`` for one side, and normalise the weights."""
-    if not isinstance(quorums, Mapping) or not quorums:
-        raise InputError(f"{side} must be a non-empty {{quorum: weight, ...}} mapping (got {quorums!r})")
-    expression = system.reads if side == "reads" else system.writes
-    names = [node.name for node in system.nodes]
-    sets = np.zeros((len(quorums), len(names)), np.bool_)
-    weights = floats(list(quorums.values()), f"the weights of the {side}")
-    if not (np.isfinite(weights).all() and (weights >= 0).all() and weights.sum() > 0):
-        raise InputError(
-            f"the weights of the {side} must be finite, non-negative and not all zero (got {weights.tolist()})"
-        )
-    for row, quorum in zip(sets, quorums, strict=True):
-        members = names_of(list(quorum), expression.nodes)
-        if not expression.is_quorum(members):
-            raise InputError(f"{sorted(members)} is not a quorum for {side}, which need {expression}")
-        row[[names.index(name) for name in members]] = True
-    return sets, weights / weights.sum()
