@@ -3,6 +3,7 @@
 import libcachesim_peer as peer
 import numpy as np
 import pytest
+from churning_keys import churning_keys
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from outside_data import dataset
@@ -24,6 +25,7 @@ from scalemodel.cache import (
     sweep,
 )
 from scalemodel.cache.policies import find_policy
+from scalemodel.streams import stream
 from scalemodel.workload import LogNormalSize, Zipf
 
 
@@ -151,9 +153,11 @@ SHARES = (0.002, 0.005, 0.01, 0.03, 0.1, 0.3)
 
 def traces():
     size = LogNormalSize(2000, 1.2)
+    ids = Trace(churning_keys(Zipf(15_000, 0.8), 60_000, churn=0.02, seed=2)).ids
+    sizes = np.ceil(size.quantile(stream(2, 2**40).random(ids.max() + 1))).astype(np.int64)
     return {
         "zipf": irm_trace(Zipf(30_000, 0.9), 60_000, object_size=size, seed=1),
-        "churn": irm_trace(Zipf(15_000, 0.8), 60_000, churn=0.02, object_size=size, seed=2),
+        "churn": Trace(ids, sizes=sizes[ids]),
     }
 
 

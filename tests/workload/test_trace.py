@@ -11,11 +11,12 @@ import numpy as np
 import pandas as pd
 import pyarrow as pa
 import pytest
+from churning_keys import churning_keys
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from scalemodel.cache import Trace, irm_trace, simulate
-from scalemodel.workload import LogNormalSize, Uniform, Zipf, synthetic_trace
+from scalemodel.workload import LogNormalSize, Zipf, synthetic_trace
 from scalemodel.workload.numbering import Numbering
 
 IDS = [5, 2**40, 5, 7, 7, 5]
@@ -381,20 +382,8 @@ def test_irm_traces_have_the_popularity_that_was_asked_for():
     assert np.median(trace.object_sizes) == pytest.approx(500, rel=0.3)
 
 
-def test_churn_brings_new_objects_at_the_rate_that_was_asked_for():
-    still, churning = (irm_trace(Uniform(50), 20_000, churn=churn, seed=1) for churn in (0.0, 0.1))
-    assert still.objects == 50
-    changes = 2000
-    asked_for_before_the_next_change = 1 - 1 / (
-        1 + 1 / (0.1 * 1)
-    )  # a new object waits 50 requests, a change comes in 500
-    expected = 50 + changes * asked_for_before_the_next_change
-    assert churning.objects == pytest.approx(expected, rel=0.05)
-    assert simulate(churning, "lru", 50).miss_ratio > simulate(still, "lru", 50).miss_ratio
-
-
 def test_a_synthetic_trace_keeps_the_counts_and_nearly_the_miss_ratio_curve():
-    keys = irm_trace(Zipf(3000, 1.0), 60_000, churn=0.02).ids.copy()
+    keys = Trace(churning_keys(Zipf(3000, 1.0), 60_000, churn=0.02)).ids.copy()
     keys[::10] = keys.max() + 1 + np.arange(6000) % 500  # a tenth of the requests loop over other keys
     trace = Trace(keys)
     made = synthetic_trace(trace, seed=3)

@@ -4,7 +4,6 @@ import numpy as np
 
 from .. import streams
 from .._base import check as _check
-from .._base.arrays import Ints
 from ._kernels.numbering import NEVER
 from .popularity import PopularityLike, as_popularity
 from .sizes import ConstantSize, ObjectSize
@@ -12,7 +11,6 @@ from .trace import MAX_TRACE_REQUESTS, Trace, TraceLike, as_trace
 
 # Auxiliary random streams. Their chunk numbers are multiples of the spacing, far above those of the requests.
 _SIZE_STREAM = 1
-_CHURN_STREAM = 2
 _ORDER_STREAM = 3
 _STREAM_SPACING = 2**40
 
@@ -21,12 +19,11 @@ def irm_trace(
     popularity: PopularityLike,
     requests: int,
     *,
-    churn: float = 0.0,
     object_size: ObjectSize | float | None = None,
     rate: float | None = None,
     seed: int = 0,
 ) -> Trace:
-    """Sample independent requests from a popularity distribution (independent reference model), with optional churn.
+    """Sample independent requests from a popularity distribution (independent reference model).
 
     Parameters
     ----------
@@ -35,9 +32,6 @@ def irm_trace(
         The trace has its keys, or its ranks if it has no keys.
     requests : int
         Number of requests.
-    churn : float
-        New objects per request, from 0 to 1. Each new object replaces the object at a uniformly random rank. With
-        churn, all keys are numbers: the first n objects have their ranks, and new objects continue from n.
     object_size : ObjectSize or float, optional
         Size in bytes, sampled once per object and rounded up to an integer. By default, the trace has no sizes.
     rate : float, optional
@@ -58,11 +52,8 @@ def irm_trace(
     """
     popularity = as_popularity(popularity)
     n = _check.whole(requests, "requests", 1, MAX_TRACE_REQUESTS)
-    churn = _check.share(churn, "churn")
     keys = popularity.sample(n, seed)
-    if churn:
-        keys = _apply_churn(keys, popularity.n, streams.stream(seed, _STREAM_SPACING * _CHURN_STREAM), churn)
-    trace = Trace(keys if churn else popularity.keys_at(keys))
+    trace = Trace(popularity.keys_at(keys))
     sizes = times = None
     if object_size is not None:
         size_distribution = object_size if isinstance(object_size, ObjectSize) else ConstantSize(object_size)
@@ -74,20 +65,6 @@ def irm_trace(
         rate = _check.positive(rate, "rate", " of requests per second")
         times = np.cumsum(streams.stream(seed, _STREAM_SPACING * _ORDER_STREAM).exponential(1 / rate, n))
     return Trace._numbered(trace.ids, trace.names, sizes=sizes, times=times)
-
-
-def _apply_churn(keys: Ints, n: int, generator: np.random.Generator, churn: float) -> Ints:
-    """Give ranks new keys as time goes on: the key of a rank is that of its latest change."""
-    change_count = generator.binomial(len(keys), churn)
-    change_positions = np.sort(generator.integers(0, len(keys), change_count))
-    ranks = generator.integers(0, n, change_count)
-    order = np.lexsort((change_positions, ranks))
-    codes = ranks[order] * np.int64(2**31) + change_positions[order]  # by rank, then by time
-    latest_change = np.searchsorted(codes, keys * np.int64(2**31) + np.arange(len(keys)), side="right") - 1
-    has_changed = (
-        (latest_change >= 0) & (ranks[order][latest_change] == keys) if change_count else np.zeros(len(keys), bool)
-    )
-    return np.where(has_changed, n + order[latest_change] if change_count else 0, keys)
 
 
 def synthetic_trace(trace: TraceLike, seed: int = 0) -> Trace:
