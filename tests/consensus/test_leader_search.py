@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from reference import leaders as reference
 
-from scalemodel.consensus import Deployment, EPaxos, Raft, leader_search, place_replicas
+from scalemodel.consensus import Deployment, Raft, leader_search, place_replicas
 from scalemodel.topology import RoundTrips
 from scalemodel.units import ms
 
@@ -26,14 +26,13 @@ def test_search_matches_brute_force(data):
     names = range_names(m)
     weights = rng.integers(1, 9, m).astype(float)
     quorum = data.draw(st.integers(1, n))
-    leaderless, nearest = data.draw(st.booleans()), data.draw(st.booleans())
+    nearest = data.draw(st.booleans())
     share = data.draw(st.sampled_from([0.0, 0.5, 0.9]))
     p = data.draw(st.sampled_from([0.0, 0.5, 0.9, 1.0]))
     found = place_replicas(
         RoundTrips.from_matrix(names, trips),
         n,
         dict(zip(names, weights, strict=True)),
-        leaderless=leaderless,
         quorum=quorum,
         objective=p or "mean",
         read_share=share,
@@ -41,7 +40,7 @@ def test_search_matches_brute_force(data):
         keep=1000,
     )
     between = trips * (1 - np.eye(m))
-    loops = reference.placements(between, trips, weights / weights.sum(), n, quorum, leaderless, share, nearest, p)
+    loops = reference.placements(between, trips, weights / weights.sum(), n, quorum, share, nearest, p)
     assert found.tried == pytest.approx(sorted(loops.values()))
     for members, value in zip(found.sets, found.seconds, strict=True):
         assert value == pytest.approx(loops[tuple(names.index(x) for x in members)])
@@ -49,15 +48,12 @@ def test_search_matches_brute_force(data):
 
 
 def test_searches_agree_with_the_protocols():
-    for places, leaderless in ((list(AWS.places), False), (list(AWS.places), True)):
-        found = place_replicas(AWS, 5, leaderless=leaderless)
-        d = Deployment(AWS, found.replicas, places)
-        model = EPaxos(d) if leaderless else Raft(d, found.leader)
-        assert model.commit_latency().mean() == pytest.approx(found.value)
-        p90 = place_replicas(AWS, 5, leaderless=leaderless, objective=0.9)
-        d = Deployment(AWS, p90.replicas, places)
-        model = EPaxos(d) if leaderless else Raft(d, p90.leader)
-        assert model.commit_latency().quantile(0.9) == pytest.approx(p90.value)
+    found = place_replicas(AWS, 5)
+    model = Raft(Deployment(AWS, found.replicas, list(AWS.places)), found.leader)
+    assert model.commit_latency().mean() == pytest.approx(found.value)
+    p90 = place_replicas(AWS, 5, objective=0.9)
+    model = Raft(Deployment(AWS, p90.replicas, list(AWS.places)), p90.leader)
+    assert model.commit_latency().quantile(0.9) == pytest.approx(p90.value)
 
 
 def test_ties_are_broken_by_latency_after_a_failure():
@@ -77,26 +73,17 @@ def test_ties_are_broken_by_latency_after_a_failure():
 
 
 def test_local_search_finds_the_best_of_many(monkeypatch):
-    exact = place_replicas(AWS, 4, leaderless=True, read_share=0.5)
+    exact = place_replicas(AWS, 4, reads="nearest", read_share=0.5)
     monkeypatch.setattr(leader_search, "MAX_EXHAUSTIVE_SETS", 10)
-    found = place_replicas(AWS, 4, leaderless=True, read_share=0.5)
+    found = place_replicas(AWS, 4, reads="nearest", read_share=0.5)
     assert exact.exhaustive
     assert not found.exhaustive
     assert found.value == pytest.approx(exact.value)
     assert len(found.tried) < len(exact.tried)
     assert "local search" in found.title
-    again = place_replicas(AWS, 4, leaderless=True, read_share=0.5)
+    again = place_replicas(AWS, 4, reads="nearest", read_share=0.5)
     assert again.to_frame().equals(found.to_frame())
     assert isinstance(found.plot(), mpl.axes.Axes)
-
-
-def test_a_client_between_two_replicas_uses_the_same_one_as_in_the_protocol():
-    trips = np.array([[1, 30, 40, 20], [30, 1, 10, 20], [40, 10, 1, 25], [20, 20, 25, 1]]) * ms
-    network = RoundTrips.from_matrix(list("abcd"), trips)
-    found = place_replicas(network, 3, ["d"], leaderless=True)
-    latencies = [EPaxos(Deployment(network, members, ["d"])).commit_latency().mean() for members in found.sets]
-    assert ("a", "b", "c") in found.sets
-    assert found.seconds == pytest.approx(latencies)
 
 
 def test_two_replicas_in_one_location_are_a_local_round_trip_apart():

@@ -78,10 +78,10 @@ def test_replica_placement_over_the_full_matrix(monkeypatch):
     assert found.exhaustive
     assert len(found.tried) == 15_504
     monkeypatch.setattr(leader_search, "MAX_EXHAUSTIVE_SETS", 10)
-    climbed = place_replicas(trips, 5, leaderless=True, read_share=0.3)
+    climbed = place_replicas(trips, 5, reads="nearest", read_share=0.3)
     assert len(climbed.tried) < 5_000
     monkeypatch.undo()
-    assert climbed.value == pytest.approx(place_replicas(trips, 5, leaderless=True, read_share=0.3).value)
+    assert climbed.value == pytest.approx(place_replicas(trips, 5, reads="nearest", read_share=0.3).value)
     # with one leader: it and the two nearest others, whoever else there is
     best = min(
         np.mean([trips.between(c, lead) for c in trips.places])

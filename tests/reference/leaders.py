@@ -143,7 +143,7 @@ def batch_waits(rng, window, rate, batches):
     return np.array(waits)
 
 
-def placements(between, reach, weights, n, quorum, leaderless=False, read_share=0.0, nearest=False, p=0.0):
+def placements(between, reach, weights, n, quorum, read_share=0.0, nearest=False, p=0.0):
     """Every set of places and its objective for the best leader."""
     m, out = len(between), {}
     for members in itertools.combinations(range(m), n):
@@ -152,9 +152,8 @@ def placements(between, reach, weights, n, quorum, leaderless=False, read_share=
             times, shares = [], []
             for row, weight in zip(reach, weights, strict=True):
                 near = min(members, key=lambda i, row=row: row[i])
-                lead = near if leaderless else leader
-                commit = row[lead] + sorted(between[lead][i] for i in members)[quorum - 1]
-                read = row[near] if nearest or leaderless else row[leader]
+                commit = row[leader] + sorted(between[leader][i] for i in members)[quorum - 1]
+                read = row[near] if nearest else row[leader]
                 times += [commit, read]
                 shares += [(1 - read_share) * weight, read_share * weight]
             if p:
