@@ -3,6 +3,7 @@
 import numpy as np
 import pandas as pd
 from paths import DATA
+from trip_matrices import trips_of
 
 from scalemodel.consensus import Deployment
 from scalemodel.topology import RoundTrips
@@ -15,7 +16,7 @@ PLACES = list("abcde")
 TRIPS = 1e-3 * np.array(
     [[1, 10, 30, 70, 90], [10, 1, 25, 60, 85], [30, 25, 1, 45, 50], [70, 60, 45, 1, 20], [90, 85, 50, 20, 1.0]]
 )
-NETWORK = RoundTrips.from_matrix(PLACES, TRIPS)
+NETWORK = trips_of(PLACES, TRIPS)
 PLAIN = Deployment(NETWORK)
 
 
@@ -24,4 +25,4 @@ def range_names(n):
 
 
 def in_one_spot(n):
-    return Deployment(RoundTrips.from_matrix(range_names(n), np.zeros((n, n))))
+    return Deployment(trips_of(range_names(n), np.zeros((n, n))))

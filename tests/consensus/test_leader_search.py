@@ -9,9 +9,9 @@ from deployments import AWS, range_names
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from reference import leaders as reference
+from trip_matrices import trips_of
 
 from scalemodel.consensus import Deployment, Raft, leader_search, place_replicas
-from scalemodel.topology import RoundTrips
 from scalemodel.units import ms
 
 
@@ -30,7 +30,7 @@ def test_search_matches_brute_force(data):
     share = data.draw(st.sampled_from([0.0, 0.5, 0.9]))
     p = data.draw(st.sampled_from([0.0, 0.5, 0.9, 1.0]))
     found = place_replicas(
-        RoundTrips.from_matrix(names, trips),
+        trips_of(names, trips),
         n,
         dict(zip(names, weights, strict=True)),
         quorum=quorum,
@@ -87,5 +87,5 @@ def test_local_search_finds_the_best_of_many(monkeypatch):
 
 
 def test_two_replicas_in_one_location_are_a_local_round_trip_apart():
-    network = RoundTrips.from_matrix(["a", "b"], np.array([[1, 30], [30, 2]]) * ms)
+    network = trips_of(["a", "b"], np.array([[1, 30], [30, 2]]) * ms)
     np.testing.assert_allclose(Deployment(network, ["a", "a", "b"]).apart / ms, [[0, 1, 30], [1, 0, 30], [30, 30, 0]])

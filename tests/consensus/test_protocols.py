@@ -10,6 +10,7 @@ from deployments import AWS, NETWORK, PLACES, PLAIN, TRIPS, in_one_spot
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from reference import leaders as reference
+from trip_matrices import trips_of
 
 from scalemodel.consensus import (
     Aurora,
@@ -163,10 +164,10 @@ def test_latencies_match_a_message_level_simulation(case):
 
 def test_spanner_waits_out_a_sawtooth_between_near_replicas():
     near = 1e-3 * np.array([[0.5, 2, 13], [2, 0.5, 3], [13, 3, 0.5]])
-    group = Spanner(Deployment(RoundTrips.from_matrix("abc", near)), leader="a", overlapped=True)
+    group = Spanner(Deployment(trips_of("abc", near)), leader="a", overlapped=True)
     net = reference.Network(near, lambda rng, n: 0.0, lambda rng, n: 0.0, TRIALS, 5)
     agrees(group.commit_latency("b"), reference.spanner_commit(net, 1, 0, range(3), CLOCK))
-    steady = Spanner(Deployment(RoundTrips.from_matrix("abc", near)), "a", clock=TrueTime(4 * ms, drift=0.0))
+    steady = Spanner(Deployment(trips_of("abc", near)), "a", clock=TrueTime(4 * ms, drift=0.0))
     assert steady.commit_latency("b").mean() == pytest.approx(2 * ms + 8 * ms)
     slow = Spanner(Deployment(NETWORK), "a")
     assert slow.commit_latency("a").mean() == Raft(Deployment(NETWORK), "a").commit_latency("a").mean()
@@ -412,10 +413,6 @@ LACKING = RoundTrips({("a", "b"): 0.01, ("b", "c"): 0.01}, within=0.001)
 @pytest.mark.parametrize(
     ("make", "sentence"),
     [
-        (
-            lambda: RoundTrips.from_matrix("ab", [[0, 1]]),
-            r"the matrix must have a row and a column for each of 2 places \(got shape \(1, 2\)\)",
-        ),
         (lambda: Raft(Deployment(LACKING)), "no round trip between 'a' and 'c': add the pair"),
         (lambda: Raft(Deployment(RoundTrips({("a", "b"): 0.01}))), "no round trip within 'a'"),
         (lambda: place_replicas(LACKING, 2), "no round trip between 'a' and 'c': add the pair"),

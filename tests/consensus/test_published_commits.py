@@ -7,6 +7,7 @@ import pytest
 from deployments import AWS, COMMITS, GCP, TABLE, in_one_spot
 from outside_data import unpublished_file
 from paths import DATA
+from trip_matrices import trips_of
 
 from scalemodel.consensus import (
     Aurora,
@@ -123,7 +124,7 @@ def test_spanners_table_of_two_phase_commit():
 
 def test_aurora():
     copies, write, read = (int(published("aurora", w).value.iloc[0]) for w in ("copies", "write quorum", "read quorum"))
-    zones = RoundTrips.from_matrix("abc", 1e-3 * np.array([[0.2, 1, 2], [1, 0.2, 1.5], [2, 1.5, 0.2]]))
+    zones = trips_of("abc", 1e-3 * np.array([[0.2, 1, 2], [1, 0.2, 1.5], [2, 1.5, 0.2]]))
     volume = Aurora(Deployment(zones, list("aabbcc"), ["a"]), "a")
     assert (volume.n, volume.write, volume.read) == (copies, write, read)
     assert volume.deployment.replicas == ("a-1", "a-2", "b-1", "b-2", "c-1", "c-2")

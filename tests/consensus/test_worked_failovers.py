@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 from deployments import NETWORK
 from scipy import stats
+from trip_matrices import trips_of
 
 from scalemodel.consensus import (
     Aurora,
@@ -30,7 +31,6 @@ from scalemodel.consensus import (
 )
 from scalemodel.consensus.time_without_leader import ElectionDowntime
 from scalemodel.latency import Constant, Exponential, Uniform
-from scalemodel.topology import RoundTrips
 from scalemodel.units import days, ms, years
 
 SITES = Deployment(NETWORK, storage=Constant(3 * ms))
@@ -161,6 +161,6 @@ def test_three_failovers_fit_into_ten_days():
 def test_epaxos_without_a_fast_quorum_takes_two_rounds_of_a_majority():
     """Seven replicas lie 10 ms apart on a line. The fast quorum is five, and the fourth replica is 30 ms away."""
     positions = np.arange(7) * 10 * ms
-    line = Deployment(RoundTrips.from_matrix(list("abcdefg"), abs(positions[:, None] - positions)))
+    line = Deployment(trips_of(list("abcdefg"), abs(positions[:, None] - positions)))
     assert EPaxos(line).commit_latency("a").mean() / ms == pytest.approx(40)
     assert EPaxos(line.without("e", "f", "g")).commit_latency("a").mean() / ms == pytest.approx(30 + 30)

@@ -22,7 +22,6 @@ DIFFERENCES = {
     ("replay", "calls", "Timedelta"): "the table repeats the columns as they were given",
     ("Measurement", "label", "categorical Series"): "the labels keep the order of the categories",
     ("sweep", "sizes", "labelled Series"): "the sizes are an axis, and no column beside the policies",
-    ("RoundTrips.from_matrix", "places", "array"): "the names print as texts of numpy",
 }
 """The forms that have a meaning of their own, by patterns of function, argument and form."""
 

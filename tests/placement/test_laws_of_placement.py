@@ -19,6 +19,7 @@ from support.laws import (
     round_draws,
     seeds,
 )
+from trip_matrices import trips_of
 
 import scalemodel.placement as pl
 from scalemodel.errors import InputError, InputTypeError
@@ -106,7 +107,7 @@ def round_trips(draw, time, unit):
     far = time(10 * draw())
     tables = [
         RoundTrips({("x", "y"): far}, near),
-        RoundTrips.from_matrix(["x", "y"], [[near, far], [far, near]]),
+        trips_of(["x", "y"], [[near, far], [far, near]]),
         RoundTrips.from_frame(pd.DataFrame({"src": ["x"], "dst": ["y"], "rtt_ms": [5]}), unit=time(1), within=near),
     ]
     states = [json.dumps(Topology.grid(4, zones=["x", "y"], round_trips=table).state()) for table in tables]

@@ -25,7 +25,7 @@ def earth() -> Floats:
 
 
 TRIPS = earth()
-NETWORK = RoundTrips.from_matrix([f"p{i}" for i in range(M)], TRIPS)
+NETWORK = RoundTrips({(f"p{i}", f"p{j}"): float(TRIPS[i, j]) for i in range(M) for j in range(M)})
 
 
 def sets_and_rounds() -> tuple[NDArray[np.int64], Floats]:
