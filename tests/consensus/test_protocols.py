@@ -230,7 +230,6 @@ def test_latency_depends_on_the_leader_location(numbers, client):
     assert seconds(here, client, "lease") == min(seconds(Raft(d, x), client, "lease") for x in PLACES)
     best = Raft(d)
     assert best.commit_latency().mean() == min(best.with_leader(x).commit_latency().mean() for x in PLACES)
-    assert best.leaders().leader.iloc[0] == best.leader
     # reads: from the nearest replica, from the leader, confirmed, through the log
     raft = Raft(d, "c")
     stale, lease, index, follower, log = (
@@ -279,7 +278,9 @@ def test_far_replicas_that_never_matter_leave_the_moments_finite():
         near = law.quantile(0.5)
         assert near < law.mean() < near + 1 * ms
     chosen = Raft(noisy)
-    assert chosen.commit_latency().mean() == pytest.approx(min(chosen.leaders().mean_ms) / 1e3, rel=1e-12)
+    assert chosen.commit_latency().mean() == pytest.approx(
+        min(chosen.with_leader(x).commit_latency().mean() for x in noisy.up), rel=1e-12
+    )
 
 
 @pytest.mark.weekly

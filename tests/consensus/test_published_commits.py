@@ -41,9 +41,9 @@ def test_majorities_over_aws_round_trips():
         raft = Raft(Deployment(AWS, replicas), leader=row.place)
         assert raft.round_latency().mean() == pytest.approx(row.value * ms, abs=0.0505 * ms)
     five = Raft(Deployment(AWS, published("aws", "closest quorum").replicas.iloc[-1].split()))
-    rounds = five.leaders().round_ms
+    rounds = pd.Series({name: five.with_leader(name).round_latency().mean() / ms for name in five.deployment.up})
     assert (round(rounds.min(), 1), round(rounds.max(), 1)) == (48.6, 152.4)
-    assert five.leaders().set_index("leader").round_ms.idxmin() == "us-east-2"
+    assert rounds.idxmin() == "us-east-2"
 
 
 def test_quorums_of_fantoch_over_google_round_trips():

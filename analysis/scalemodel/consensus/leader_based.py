@@ -4,13 +4,11 @@ from abc import abstractmethod
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
-lazy import pandas as pd
-
 from .._base import check as _check
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency, Mixture, Uniform
 from .deployment import ZERO_LATENCY, wait_for
-from .protocols import PERCENTILES, Protocol
+from .protocols import Protocol
 
 
 @dataclass(frozen=True)
@@ -84,16 +82,6 @@ class Led(Protocol):
     def with_leader(self, leader: str) -> Self:
         """Return the same protocol with another leader."""
         return replace(self, leader=leader)
-
-    def leaders(self) -> pd.DataFrame:
-        """Return one row per possible leader with the commit latency over all clients, lowest mean first."""
-        rows = [
-            {"leader": name, "round_ms": 1e3 * variant.round_latency().mean()}
-            | variant.commit_latency().summary(PERCENTILES)
-            for name in self.deployment.up
-            for variant in [self.with_leader(name)]
-        ]
-        return pd.DataFrame(rows).sort_values("mean_ms", kind="stable", ignore_index=True)
 
     @abstractmethod
     def round_latency(self) -> Latency:

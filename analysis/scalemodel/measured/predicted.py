@@ -43,12 +43,6 @@ class Predicted(Shown):
         return self.table[self.table["measured"].notna()].reset_index(drop=True)
 
     @property
-    def within(self) -> int:
-        """How many predictions lie between the lowest and the highest of the repeated runs."""
-        rows = self.measured
-        return int(((rows["low"] <= rows["predicted"]) & (rows["predicted"] <= rows["high"])).sum())
-
-    @property
     def title(self) -> str:
         """The prediction errors in one line."""
         if self.measured.empty:
