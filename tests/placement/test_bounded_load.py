@@ -63,15 +63,15 @@ def test_keys_are_assigned_as_by_the_twin(data):
     nodes = data.draw(st.integers(1, 6))
     weights = data.draw(st.lists(st.sampled_from([0.125, 1, 1.5, 4]), min_size=nodes, max_size=nodes))
     factor = data.draw(st.sampled_from([1.001, 1.1, 1.25, 3]))
-    variant, growing = data.draw(st.sampled_from(VARIANTS)), data.draw(st.booleans())
+    variant = data.draw(st.sampled_from(VARIANTS))
     hashes = data.draw(st.lists(st.integers(0, 2**64 - 1), min_size=1, max_size=40))
     placement = BoundedLoad(nodes, factor, variant=variant, vnodes=3, weights=weights)
-    result = placement.assign(np.array(hashes, np.uint64), hashed=True, growing=growing)
+    result = placement.assign(np.array(hashes, np.uint64), hashed=True)
     counts = [max(1, round(weight * 3)) for weight in weights]
     of_theirs = reference.buraksezer_points if variant == "buraksezer" else rings.ring_points
     points = of_theirs(placement.nodes, counts)
     jump = partial(rings.rendezvous, nodes=placement.nodes, weights=weights) if variant == "jump" else None
-    owners, asked = reference.bounded_load(hashes, points, weights, factor, jump, growing)
+    owners, asked = reference.bounded_load(hashes, points, weights, factor, jump)
     assert result.owners.tolist() == owners
     assert result.asked.tolist() == asked
     assert (result.loads <= result.caps).all()
@@ -157,15 +157,6 @@ def test_random_jumps_need_fewer_probes_than_linear_probing():
             full[variant] = np.mean([(result.loads >= result.caps).mean() for result in results])
         assert asked["jump"] < 0.75 * asked["linear"]
         assert full["jump"] < full["linear"]
-
-
-def test_a_growing_cap_holds_after_every_key():
-    keys = random_keys(3000)
-    result = BoundedLoad(7, 1.1, variant="jump").assign(keys, hashed=True, growing=True)
-    for so_far in (1, 2, 10, 100, 1000, 3000):
-        loads = np.bincount(result.owners[:so_far], minlength=7)
-        assert loads.max() <= np.ceil(so_far / 7 * 1.1)
-    assert result.displaced > BoundedLoad(7, 1.1, variant="jump").assign(keys, hashed=True).displaced
 
 
 def test_assignments_compare_by_name():

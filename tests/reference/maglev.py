@@ -136,15 +136,12 @@ def bounded_load(
     weights: Sequence[float],
     factor: float,
     jump: Callable[[int], Iterator[int]] | None = None,
-    growing: bool = False,
 ) -> tuple[list[int], list[int]]:
     """The node of each ball, and how many points were asked for it; `jump` is the order of nodes for a ball."""
     loads = [0] * len(weights)
     caps = bounded_caps(len(hashes), weights, factor)
     found, asked = [], []
-    for i, ball in enumerate(hashes):
-        if growing:
-            caps = bounded_caps(i + 1, weights, factor)
+    for ball in hashes:
         start = bisect_left(points, (ball, -1)) % len(points)
         walk = [node for _, node in [*points[start:], *points[:start]]]
         if jump is not None:

@@ -240,8 +240,10 @@ class BoundedLoad(SlotTable):
         """
         return kernels.caps(self.partitions, self._weights, self.load_factor)
 
-    def assign(self, keys: Any, hashed: bool = False, *, growing: bool = False) -> BoundedAssignment:
+    def assign(self, keys: Any, hashed: bool = False) -> BoundedAssignment:
         """Assign keys in order, without partitions. Each key goes to the first node that has room.
+
+        A node holds at most ``ceil(m * weight / total weight * load_factor)`` of the m keys.
 
         Parameters
         ----------
@@ -249,10 +251,6 @@ class BoundedLoad(SlotTable):
             As for `lookup`. Every entry has a load of 1.
         hashed : bool
             As for `lookup`.
-        growing : bool
-            If False, a node holds at most ``ceil(m * weight / total weight * load_factor)`` of the m keys. If True, the
-            cap is based on the keys assigned so far, including the current one, just as HAProxy's
-            ``hash-balance-factor`` counts requests in flight.
 
         Returns
         -------
@@ -266,13 +264,13 @@ class BoundedLoad(SlotTable):
             raise InputError("keys must contain at least one key")
         # Without its rounding error, 100 x 1.1 is 110. The Go library keeps that error.
         factor = self.load_factor if self.variant == "buraksezer" else self.load_factor * (1 - 1e-14)
-        owners, probes = self._assign(hashes, factor, growing)
+        owners, probes = self._assign(hashes, factor)
         caps = kernels.caps(len(hashes), self._weights, factor)
         return BoundedAssignment(nodes=self.nodes, fair=self.topology.shares, caps=caps, owners=owners, asked=probes)
 
-    def _assign(self, hashes: Words, factor: float, growing: bool) -> tuple[Positions, Ints]:
+    def _assign(self, hashes: Words, factor: float) -> tuple[Positions, Ints]:
         node_hashes = hash_keys(self.nodes, seed=self.seed) if self.variant == "jump" else np.empty(0, np.uint64)
-        return kernels.assign(hashes, *self._index, self._weights, factor, node_hashes, growing)
+        return kernels.assign(hashes, *self._index, self._weights, factor, node_hashes)
 
     @cached_property
     def _weights(self) -> Floats:
@@ -306,7 +304,7 @@ class BoundedLoad(SlotTable):
         return self.partitions
 
     def _fill(self) -> Positions:
-        return self._assign(self._partition_hashes, self.load_factor, growing=False)[0]
+        return self._assign(self._partition_hashes, self.load_factor)[0]
 
     def _preference_lists(self, n: int, domains: Ints) -> Positions:
         return kernels.copies(

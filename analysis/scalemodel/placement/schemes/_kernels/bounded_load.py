@@ -9,18 +9,12 @@ import math
 
 import numpy as np
 
-from scalemodel._base.jit import helper, inlined, kernel
+from scalemodel._base.jit import helper, kernel
 from scalemodel._kernels.hashing import fmix64
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
 from .rendezvous import as_uniform
 from .ring import first_at_or_after
-
-
-@inlined
-def cap(balls, weight, weights, factor):
-    """Return the cap of one node for the given number of balls."""
-    return np.int64(math.ceil(balls * weight / weights * factor))
 
 
 @kernel
@@ -30,27 +24,18 @@ def caps(balls, weights, factor):
 
 
 @helper
-def has_room(node, ball, loads, allowed, weights, total, factor, growing):
-    """Return whether a node can take the ball. The cap is based on all balls, or on the balls up to this one."""
-    if growing:
-        return loads[node] < cap(ball + 1, weights[node], total, factor)
-    return loads[node] < allowed[node]
-
-
-@helper
 def clock(ball, node, node_hashes, weights):
     return -math.log(as_uniform(fmix64(ball ^ node_hashes[node]))) / weights[node]
 
 
 @interruptible
-def assign(hashes, points, owners, starts, bits, weights, factor, node_hashes, growing, control):
+def assign(hashes, points, owners, starts, bits, weights, factor, node_hashes, control):
     """Return each ball's node and the number of points or nodes that it tried.
 
-    The caps are either final or grow with the balls. Balls jump if `node_hashes` is given, and step otherwise.
+    Balls jump if `node_hashes` is given, and step otherwise.
     """
     shift = np.uint64(64 - bits)
     last = len(points) - 1
-    total = weights.sum()
     allowed = caps(len(hashes), weights, factor)
     loads = np.zeros(len(weights), np.int64)
     found = np.empty(len(hashes), np.int32)
@@ -61,16 +46,16 @@ def assign(hashes, points, owners, starts, bits, weights, factor, node_hashes, g
         k = np.int64(first_at_or_after(hashes[i], points, starts, shift))
         node = owners[k]
         if len(node_hashes) == 0:
-            while not has_room(node, i, loads, allowed, weights, total, factor, growing):
+            while loads[node] >= allowed[node]:
                 k = k + 1 if k < last else 1  # the last point is the first one again
                 node = owners[k]
                 asked[i] += 1
-        elif not has_room(node, i, loads, allowed, weights, total, factor, growing):
+        elif loads[node] >= allowed[node]:
             home = node
             soonest = math.inf
             for other in range(len(weights)):
                 rings = clock(hashes[i], other, node_hashes, weights)
-                if rings < soonest and has_room(other, i, loads, allowed, weights, total, factor, growing):
+                if rings < soonest and loads[other] < allowed[other]:
                     soonest = rings
                     node = np.int32(other)
             for other in range(len(weights)):  # the full ones that were asked before
