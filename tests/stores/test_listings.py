@@ -5,6 +5,7 @@ import re
 
 import numpy as np
 import pytest
+from paths import GOLDEN
 
 from scalemodel.plan import Model, Plan, read_plan
 from scalemodel.stores import read_nodes
@@ -104,6 +105,15 @@ def test_slots_have_a_primary_and_its_replicas(tmp_path, text):
     shards = found.shards([2])
     assert named(found, shards) == [["127.0.0.1:7001", "127.0.0.1:7003"], ["127.0.0.1:7002", "127.0.0.1:7004"]]
     assert shards.share.tolist() == pytest.approx([0.25, 0.75], rel=1e-12)
+
+
+def test_the_slots_of_a_real_cluster_are_those_that_redis_cli_assigned(tmp_path):
+    real = json.loads((GOLDEN / "redis_cluster.json").read_text(encoding="utf-8"))
+    created = next(masters for masters in real["created"] if len(masters) == 6)
+    found = read(tmp_path, redis=real["cluster_nodes"])
+    shards = found.shards([1])
+    slots = {name: share * 16384 for (name,), share in zip(named(found, shards), shards.share, strict=True)}
+    assert slots == {f"127.0.0.1:{21700 + i}": last - first + 1 for i, [(first, last)] in enumerate(created)}
 
 
 def test_members_of_etcd_are_listed_in_two_ways(tmp_path):
