@@ -76,10 +76,7 @@ class Load(ABC):
 
     def peak(self) -> float:
         """Peak requests per second. Exact, except for sums of curved loads, where the relative error is below 1e-7."""
-        return self._highest_rate(0.0, self.period or 1.0)  # a constant load can be sampled over any interval
-
-    def _highest_rate(self, start: float, stop: float) -> float:
-        edges, _ = self._cells(start, stop)
+        edges, _ = self._cells(0.0, self.period or 1.0)  # a constant load can be sampled over any interval
         just_before_edges = np.nextafter(edges[1:], -math.inf)  # a rate may jump at an edge: look at both of its sides
         return float(max(self._rate(edges[:-1]).max(), self._rate(just_before_edges).max()))
 
