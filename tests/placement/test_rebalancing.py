@@ -158,6 +158,11 @@ def test_constant_rates_keep_every_limit():
     assert max(*used_out, *used_in) == pytest.approx(1)
 
 
+def test_the_one_node_without_bandwidth_is_named():
+    with pytest.raises(ValueError, match="bandwidth_per_node of n1 must be above 0"):
+        rebalance_time(movement(Rendezvous(2), Rendezvous(3)), 1e9, {"n0": 1e6, "n1": 0, "n2": 1e6})
+
+
 def test_a_network_can_be_the_bottleneck():
     grown = movement(JumpHash(10), JumpHash(11))
     time = rebalance_time(grown, 11e12, 1e9, network=1e8)

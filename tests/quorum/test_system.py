@@ -243,6 +243,11 @@ def test_booleans_by_name_say_which_nodes_are_up(form, up, expected):
     assert system.reads.is_quorum(form(up)) is expected
 
 
+def test_a_side_need_not_use_every_node_that_is_up():
+    system = QuorumSystem(reads=A * B, writes=A + B * C)
+    assert [system.is_read_quorum(nodes) for nodes in ([A, B, C], [A, C])] == [True, False]
+
+
 def test_a_frame_is_no_set_of_nodes():
     system = QuorumSystem(reads=A * B + C)
     up = pd.DataFrame({"c": [False, True, False], A: [True, False, False]})
