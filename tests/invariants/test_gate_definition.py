@@ -26,6 +26,7 @@ SEEDS = {
     "deleted limit that has a default": 1441,
     "reading deleted from the file of a store": 1867,
     "lower rate in both tables beside a stricter target": 166374,
+    "corrected disk of an index beside another mix": 166394,
 }
 
 

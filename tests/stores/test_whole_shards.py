@@ -83,6 +83,18 @@ def test_the_fullest_node_has_the_observed_bytes(nodes, zones, gigabytes, speed)
     assert data / plan.design.placing.default_shards < 50.001e9
 
 
+@pytest.mark.parametrize("gigabytes", [600, 918, 1200])
+def test_another_reading_of_the_disk_keeps_the_observed_cpu(gigabytes):
+    plan = Plan.of(
+        system="elasticsearch",
+        workload={"rate": 4000},
+        cluster={"nodes": 12, "zones": 3, "machine": "i4i.2xlarge"},
+        observed={"rate": 4000, "nodes": 12, "machine": "i4i.2xlarge", "disk": "900 GB", "cpu": "40%"},
+    )
+    model = plan.replace(**{"observed.disk": f"{gigabytes} GB"}).evaluate().model
+    assert model.under(4000).utilisation.median == pytest.approx(0.4, rel=0.001)
+
+
 def test_the_only_node_of_a_zone_takes_no_more_than_its_share():
     """Two zones may hold all four copies, so ten nodes share them equally."""
     assert index((1, 4, 5), "350 GB", replicas=4).design.tables.held * 350 == pytest.approx([140] * 10)

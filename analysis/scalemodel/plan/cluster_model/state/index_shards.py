@@ -40,9 +40,14 @@ def with_advised_shards(design: Design, workload: Workload) -> Design:
 
 
 def with_shards_of(earlier: Design, changed: Design) -> Design:
-    """Return a changed design with the shards of the earlier one, unless it states its own."""
+    """Return a changed design with the shards of the earlier one, unless it states its own or has a CPU reading.
+
+    The correction of the CPU holds only for the shards with which it was derived.
+    """
     shard_count = earlier.placing.searched_shards
-    if shard_count is None or changed.placing.default_shards in (None, shard_count):
+    calibration = changed.node.calibration
+    has_cpu_reading = calibration is not None and calibration.of("cpu") is not None
+    if shard_count is None or has_cpu_reading or changed.placing.default_shards in (None, shard_count):
         return changed
     return replace(changed, placing=replace(changed.placing, default_shards=shard_count))
 
