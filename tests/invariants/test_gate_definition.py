@@ -27,6 +27,7 @@ SEEDS = {
     "reading deleted from the file of a store": 1867,
     "lower rate in both tables beside a stricter target": 166374,
     "corrected disk of an index beside another mix": 166394,
+    "new reading of an index on fewer nodes": 200602,
 }
 
 

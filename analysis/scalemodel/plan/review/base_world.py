@@ -52,7 +52,8 @@ def review_in_base_world(review: Review, old: Version, new: Version, policy: Rev
         text = f"This change passes only with its new {listed(names)}. With the figures of the base, {setback}."
         hint = "If the new figures are right, merge them first, in a pull request of their own."
         keys = tuple(name.strip("[]") for name in names)
-        review.problems.append(Problem(joined(text, least_change_text(former)), keys, hint))
+        least_change = least_change_text(former, names_context=False)  # the reading may not be that of the file
+        review.problems.append(Problem(joined(text, least_change), keys, hint))
 
 
 def _setbacks(version: Version, base: Version, policy: ReviewPolicy) -> Iterator[str]:

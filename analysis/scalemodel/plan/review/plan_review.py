@@ -1,6 +1,7 @@
 """The review of a plan on its own: its verdict, and the other reasons to fail that need no base."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -56,7 +57,7 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     return review
 
 
-def least_change_text(version: Version, unless: Fix[Any] | None = None) -> str:
+def least_change_text(version: Version, unless: Fix[Any] | None = None, *, names_context: bool = True) -> str:
     """Name the least change with which a plan that misses a target passes. Empty if it is the change of `unless`."""
     decision = version.decision
     if not decision.missed or version.plan.uncertain:
@@ -65,6 +66,7 @@ def least_change_text(version: Version, unless: Fix[Any] | None = None) -> str:
     fix = decision.search_with(ALL_MOVES, 0.0 if lead_time is None else lead_time + MONTH).recommended
     if fix is None or (unless is not None and unless.change == fix.change):
         return ""
+    fix = fix if names_context else replace(fix, context={})
     return change_text(decision.words, "The least change that passes", fix, decision.cost)
 
 
