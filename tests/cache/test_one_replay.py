@@ -169,11 +169,16 @@ def test_an_http_log_without_usable_times_has_the_curve_of_its_keys(tmp_path, co
     expected = miss_ratio_curve(keys).at(300)
     trace = Trace.read(path)
     assert simulate(trace, "lru", 300).miss_ratio == pytest.approx(expected)
-    for curve in (miss_ratio_curve(trace), read_lru_curve(path)):
+    for curve in (miss_ratio_curve(trace, sizes=[300]), read_lru_curve(path)):
         assert (curve.at(300), curve.method) == (pytest.approx(expected), "estimated")
         assert "ignores its TTLs" in curve.title
     assert "ignores its TTLs" in miss_ratio_curve(Path(path), method="minisim", sizes=[300], rate=0.5).title
-    with pytest.raises(InputError, match="timestamp"):
+    answer = (
+        pytest.warns(UserWarning, match="too late")
+        if "date" in columns
+        else pytest.raises(InputError, match="timestamp")
+    )
+    with answer:
         simulate(trace, "lru", 300, ttl="trace")
 
 

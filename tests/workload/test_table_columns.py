@@ -7,7 +7,8 @@ import pandas as pd
 import pytest
 from reference.cache import server_misses
 
-from scalemodel.cache import che_curve, compare_curves, freshness, miss_ratio_curve, read_lru_curve, simulate
+from scalemodel.cache import che_curve, compare_curves, freshness, miss_ratio_curve, read_lru_curve, simulate, sweep
+from scalemodel.cache.streamed_stack import StreamedStack
 from scalemodel.errors import InputError, InputTypeError
 from scalemodel.placement import HashRing, balance_report
 from scalemodel.workload import Empirical, Trace, count_keys, formats
@@ -137,27 +138,48 @@ def test_unusable_ttls_are_accepted_where_nothing_needs_them(tmp_path):
     trace = Trace.read(tmp_path / "log.csv")
     assert freshness(trace, 4).hits == freshness(plain_log, 4).hits
     curve, plain_curve = (miss_ratio_curve(requests, ttl=9) for requests in (trace, plain_log))
-    assert (curve.title, curve.misses.tolist()) == (plain_curve.title, plain_curve.misses.tolist())
+    assert curve.misses.tolist() == plain_curve.misses.tolist()
     curve = miss_ratio_curve(log.assign(op=np.where(OPERATIONS == "set", "UPDATE", "SELECT")))
     assert curve.misses.tolist() == miss_ratio_curve(KEYS.to_numpy()).misses.tolist()
 
 
 @pytest.mark.parametrize("reason", UNUSABLE_TTLS)
-def test_ttls_that_cannot_be_applied_are_refused(reason, tmp_path):
-    for route in routes_of(UNUSABLE_TTLS[reason], tmp_path):
-        with pytest.raises(InputError, match="the log has TTLs"):
-            route()
-    with pytest.raises(InputError, match="the log has TTLs"):
-        compare_curves(UNUSABLE_TTLS[reason], ["lru", "lru"], sizes=[1, 8]).sizes_for(0.5)
-    with pytest.raises(InputError, match="the log has TTLs"):
-        simulate(UNUSABLE_TTLS[reason], "lru", 8, ttl="trace")
+def test_every_answer_names_the_ttls_that_it_cannot_apply(reason, tmp_path):
+    log = UNUSABLE_TTLS[reason]
+    misses = misses_in_a_server(LOG.assign(ttl=0))
+    for route in routes_of(log, tmp_path):
+        curve = route()
+        assert (curve.method, curve.misses.tolist()) == ("estimated", misses)
+        assert "ignores its TTLs" in curve.title
+    assert "ignores its TTLs" in compare_curves(log, ["lru", "fifo"], sizes=[1, 8]).title
+    result = simulate(log, "lru", 8)
+    assert (result.misses, "ignores its TTLs" in result.title) == (misses[-1], True)
+    with pytest.warns(UserWarning, match="ignores its TTLs"):
+        assert sweep(log, "lru", SIZES)["misses"].tolist() == misses
 
 
-def test_a_trace_without_operations_refuses_unusable_ttls_only_on_request():
+def test_keys_expire_when_the_date_changes(tmp_path):
+    dates = ["2026-03-01"] * 3 + ["2026-03-02"] * 2 + ["2026-03-09"]
+    operations = ["set", "set", "get", "get", "get", "get"]
+    log = pd.DataFrame({"date": dates, "op": operations, "key": list("abaabb"), "ttl": [30, 259_200, 0, 0, 0, 0]})
+    assert simulate(log, "lru", 2).hit.tolist() == [0, 0, 1, 0, 1, 0]
+    assert {route().misses[-1] for route in routes_of(log, tmp_path)} == {2}
+
+
+def test_a_batch_that_starts_no_ttl_leaves_the_curve_exact():
+    operations = ["set", "get", "pttl", "get"]
+    trace = Trace(pd.DataFrame({"time": [0, 1, 2, 9], "op": operations, "key": "a", "ttl": [5, 0, 3, 0]}))
+    stack = StreamedStack()
+    stack.add(trace._rows.take(slice(2)))
+    stack.add(trace._rows.take(slice(2, 4)))
+    assert (stack.curve().method, stack.curve().misses.tolist()) == ("exact", [1])
+
+
+def test_a_trace_without_operations_warns_of_its_dates_only_if_its_ttls_are_requested():
     log = UNUSABLE_TTLS["only days"].drop(columns="op")
     assert simulate(log, "lru", 8).misses == 8
-    with pytest.raises(InputError, match="the log has TTLs"):
-        simulate(log, "lru", 8, ttl="trace")
+    with pytest.warns(UserWarning, match="keys expire too late"):
+        assert simulate(log, "lru", 8, ttl="trace").misses == 8
 
 
 def test_ttls_need_the_unit_of_times_that_can_be_seconds_or_days(tmp_path):

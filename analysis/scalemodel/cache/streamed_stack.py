@@ -5,7 +5,7 @@ from numpy.typing import NDArray
 
 from .._base.arrays import Ints
 from ..errors import InputError
-from ..workload.columns import Columns
+from ..workload.columns import AMBIGUOUS_CLOCK, IGNORED_TTLS, Columns
 from ..workload.numbering import Numbering
 from ..workload.operations import COUNTS, GET
 from .curve import MissRatioCurve, with_limits
@@ -55,7 +55,8 @@ class StreamedStack:
             count="reads" if requests < self._rows else "requests",
         )
         first_read_count = self._first_reads if self._served and self._read_count else None
-        return with_limits(curve, ignored=self._ignored, first_reads=first_read_count)
+        ignored = self._ignored - {IGNORED_TTLS} if self._has_ttls else self._ignored  # some batches may start no TTL
+        return with_limits(curve, ignored=ignored, first_reads=first_read_count)
 
     def _replay(self) -> None:
         if not self._held_batches:
@@ -63,8 +64,8 @@ class StreamedStack:
         batch = Columns.joined(self._held_batches).as_applied()
         self._held_batches.clear()
         self._ignored |= batch.ignored
-        if fault := (batch._replace(ttls=None) if self._has_ttls else batch).ttl_fault:
-            raise InputError(fault)
+        if AMBIGUOUS_CLOCK in batch.ignored:
+            raise InputError(AMBIGUOUS_CLOCK)
         self._has_ttls |= batch.ttls is not None
         self._has_fill_ttls |= batch.has_fill_ttls
         if not self._served and batch.operations is not None and (self._has_ttls or (batch.operations != GET).any()):

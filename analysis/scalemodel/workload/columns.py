@@ -33,13 +33,13 @@ from .time_order import OrderingTimes
 
 UNREAD_TTLS = "TTLs in an unknown form"
 IGNORED_TTLS = "its TTLs"
-SHORT_TTLS = "the log has TTLs below a day, but only dates: add a column 'timestamp'"
+SHORT_TTLS = "its TTLs within each day (the log has only dates)"
+UNAPPLIED_TTLS = frozenset({IGNORED_TTLS, SHORT_TTLS})
 AMBIGUOUS_CLOCK = (
     "the log has TTLs, but its times can be seconds or the serial dates of a spreadsheet: add the unit to the name of "
     "their column, as in 'time (s)' or 'time (days)'"
 )
-UNUSABLE_TTLS = frozenset({SHORT_TTLS, AMBIGUOUS_CLOCK})
-"""A reader adds these to `Columns.ignored`, and only the replay of a cache's log refuses them."""
+"""A reader adds this to `Columns.ignored`, and a replay that needs the TTLs refuses it."""
 
 
 class ReadAgain(Exception):
@@ -153,35 +153,24 @@ class Columns(NamedTuple):
     def with_effects(self, *, is_http: bool, is_cache_log: bool) -> Columns:
         """Return a block with the operations of its kind of log. In an HTTP log, 0 does not reach the cache."""
         if is_http:
-            origin = self.origin._replace(is_http=True)
-            return self._replace(operations=http_operations(self.responses) % PASSES, origin=origin)
+            return self._replace(operations=http_operations(self.responses) % PASSES)
         return self._replace(operations=self.operations % FOREIGN if is_cache_log else None)
 
     def as_applied(self) -> Columns:
         """Return checked rows for a replay. TTLs apply only in a log with operations, unless all requests count."""
         if self.operations is None or self.origin.count_option == "requests":
             return self._replace(ttls=None, ignored=frozenset())
-        if self.origin.is_http and self.ttl_fault:
-            return self._replace(ttls=None, ignored=self.ignored - UNUSABLE_TTLS | {IGNORED_TTLS})
-        return self if self.ttls is not None and np.isfinite(self.ttls).any() else self._replace(ttls=None)
+        if self.ttls is None or not (has_ttl := np.isfinite(self.ttls)).any():
+            return self._replace(ttls=None)
+        starts_ttl = has_ttl & ((self.operations == GET) | (self.operations & SETS_TTL > 0))
+        if self.times is None or not starts_ttl.any():
+            return self._replace(ttls=None, ignored=self.ignored - {SHORT_TTLS} | {IGNORED_TTLS})
+        return self
 
     @property
     def has_fill_ttls(self) -> bool:
         """Whether some read has a TTL of its own, which starts anew wherever a cache has evicted the key."""
         return self.ttls is not None and bool((np.isfinite(self.ttls) & (self.operations == GET)).any())
-
-    @property
-    def ttl_fault(self) -> str:
-        """Why the TTLs of a log with operations cannot be applied; empty if they can, or if there are none."""
-        if faults := self.ignored & UNUSABLE_TTLS:
-            return min(faults)
-        if self.ttls is None or not (has_ttl := np.isfinite(self.ttls)).any():
-            return ""
-        if self.times is None:
-            return "the log has TTLs but no times: name their column 'timestamp', or remove the TTLs"
-        if not (has_ttl & ((self.operations == GET) | (self.operations & SETS_TTL > 0))).any():
-            return "the log has TTLs, but none in a row that sets one, such as 'set': remove the TTLs"
-        return ""
 
 
 ROW_FIELDS = Columns._fields[:-2]
