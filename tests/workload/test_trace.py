@@ -431,10 +431,21 @@ def test_keys_that_are_never_written_have_the_mean_size_if_only_writes_log_one()
     assert Trace(log.assign(value_len=[100, 300, 100, 0])).object_sizes.tolist() == [100, 300, 1]  # c is absent
 
 
+@pytest.mark.parametrize("count", ["auto", "requests"])
+@pytest.mark.parametrize(("prefix", "write"), [("", "set"), ("/", "PUT")])
+def test_every_kind_of_log_gives_the_mean_size_to_keys_that_are_never_written(prefix, write, count, tmp_path):
+    path = tmp_path / "log.csv"
+    path.write_text(f"key,op,value_len\n{prefix}a,GET,\n{prefix}b,{write},800\n{prefix}c,GET,\n", encoding="utf-8")
+    assert Trace.read(path, count=count).object_sizes.tolist() == [800] * 3
+
+
 def test_the_empty_responses_of_an_access_log_keep_their_size(tmp_path):
     path = tmp_path / "access.log"
     path.write_text('10.0.0.1 - - [02/Mar/2026:10:00:00 +0000] "GET /beacon HTTP/1.1" 204 0\n' * 2, encoding="utf-8")
     assert Trace.read(path).footprint_bytes == 1
+    with path.open("a", encoding="utf-8") as log:
+        log.write('10.0.0.1 - - [02/Mar/2026:10:00:01 +0000] "POST /form HTTP/1.1" 200 800\n')
+    assert Trace.read(path).object_sizes.tolist() == [1, 800]
 
 
 @pytest.mark.parametrize("value", [-1, 1.5, "(nil)", None])
