@@ -448,3 +448,14 @@ def test_samples_reach_the_footprint_of_a_log_whose_reads_have_no_sizes(tmp_path
     path = saved(tmp_path / "log.csv", "key,op,value_len\n" + "\n".join(rows))
     curve = miss_ratio_curve(path, by="bytes", method="minisim", rate=0.5)
     assert curve.sizes[-1] == pytest.approx(4000 * 800, rel=0.1)
+
+
+def test_samples_without_any_size_give_no_curve_in_bytes(tmp_path):
+    text = "key,op,value_len\n" + "".join(f"{key},{'get' if key % 4 else 'set'},\n" for key in range(400))
+    with pytest.raises(InputError, match="needs a trace with object sizes"):
+        miss_ratio_curve(saved(tmp_path / "log.csv", text), by="bytes", method="minisim", rate=0.5)
+    with pytest.warns(UserWarning, match="some samples have no object with a size"):
+        curve = miss_ratio_curve(
+            saved(tmp_path / "log.csv", f"{text}0,set,800\n"), by="bytes", method="minisim", rate=0.5
+        )
+    assert curve.sizes[-1] == 400 * 800
