@@ -425,6 +425,15 @@ def test_a_column_without_any_size_gives_no_objects_of_one_byte(name, value, tmp
     assert [trace.footprint_bytes for trace in traces_of([value, 4])] == [4000 if name == "size_kb" else 4] * 4
 
 
+def test_skip_empty_ignores_a_column_without_any_size(tmp_path):
+    for name in ("1.csv", "2.csv"):
+        (tmp_path / name).write_text("key,value_len\na,\nb,\n", encoding="utf-8")
+    assert Trace.read(tmp_path / "1.csv", skip_empty=True).requests == 2
+    assert Trace.read(tmp_path, skip_empty=True, order="given").requests == 4
+    (tmp_path / "2.csv").write_text("key,value_len\na,\nb,5\n", encoding="utf-8")
+    assert Trace.read(tmp_path, skip_empty=True, order="given").names.tolist() == ["b"]
+
+
 def test_keys_that_are_never_written_have_the_mean_size_if_only_writes_log_one():
     log = pd.DataFrame({"key": list("abac"), "op": ["set", "set", "get", "get"]})
     assert Trace(log.assign(value_len=[100, 300, 0, 0])).object_sizes.tolist() == [100, 300, 200]

@@ -14,7 +14,7 @@ from .._base.progress import Stage
 from ..display import format_bytes, format_count
 from ..errors import InputError, InputTypeError
 from ..workload import Trace
-from ..workload.columns import Columns
+from ..workload.columns import Columns, NoRequests
 from ..workload.file_set import FileSet, file_set
 from ..workload.responses import Uncacheable
 from ..workload.roles import ROLES
@@ -205,7 +205,7 @@ def _gathered_samples(settings: CurveSettings, keys_only: bool, files: SampledFi
     """Split the merged requests into a small trace per sample."""
     requests = files.requests
     if not requests:
-        raise InputError("the trace contains no requests")
+        raise NoRequests
     if adapts_within(requests, settings.options):
         raise _CannotSample("AdaptSize adapts within it: SizeLimit and SizeProbability can be sampled")
     counts_reads = files.counts_reads()

@@ -58,6 +58,13 @@ class UnreadableRole(InputError):
         self.role = role
 
 
+class NoRequests(InputError):
+    """A trace is empty. If `skip_empty` has left nothing, its files are read again without that option."""
+
+    def __init__(self, message: str = "the trace contains no requests") -> None:
+        super().__init__(message)
+
+
 @contextmanager
 def reading_role(role: str, origin: Origin) -> Iterator[None]:
     """Turn an error about the values of a guessed role into `UnreadableRole`."""

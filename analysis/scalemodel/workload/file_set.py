@@ -21,7 +21,7 @@ from .._io.pipe import STANDARD_INPUT, Pipe, is_pipe
 from .._tables import plain
 from ..errors import BAD_INPUT, InputError, InputTypeError
 from ..hashing import hash_keys
-from .columns import Columns, ReadAgain, UnreadableRole
+from .columns import Columns, NoRequests, ReadAgain, UnreadableRole
 from .counted import Counted
 from .field_positions import STABLE_FIELDS_ADVICE
 from .formats import COMPRESSED_SUFFIXES, blocks
@@ -116,8 +116,8 @@ def naming(path: Path) -> Iterator[None]:
     except Counted as error:
         error.args = (f"{path} {error}",)
         raise
-    except TooLargeToSort as error:
-        raise TooLargeToSort(f"{path}: {error}") from None
+    except (NoRequests, TooLargeToSort) as error:
+        raise type(error)(f"{path}: {error}") from None
     except MemoryError:
         raise InputError(f"{path} does not fit in memory; check that it is not corrupt, or {SAMPLING_ADVICE}") from None
     except BAD_INPUT as error:

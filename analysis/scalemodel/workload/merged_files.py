@@ -8,8 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from .._base.progress import Stage
-from ..errors import InputError
-from .columns import Columns, ReadAgain
+from .columns import Columns, NoRequests, ReadAgain
 from .copies import CopiedRequests
 from .file_order import (
     UnknownOrder,
@@ -81,7 +80,7 @@ class MergedFiles:
         with self._stage:
             self._heads = list(filter(None, map(self._begin, self._file_set.paths)))
             if not self._heads:
-                raise InputError(f"none of the {len(self._file_set.paths):,} files contains a request")
+                raise NoRequests(f"none of the {len(self._file_set.paths):,} files contains a request")
             self._is_by_time = is_ordered_by_time(self._heads, self._order, self._file_set.is_listed)
             if not self._is_by_time:
                 warn_of_unread_clock(self._heads, self._order)
