@@ -258,6 +258,13 @@ def test_a_plan_accepts_unusable_ttls_that_it_does_not_need(tmp_path, columns):
     assert cluster_hits(cluster_with(table, {"objects": 1, "ttl": 9})) == pytest.approx(0.5)
 
 
+def test_a_plan_names_the_ttls_that_it_cannot_apply_without_the_unit_of_its_times(tmp_path):
+    log = pd.DataFrame({"key": "a", "op": "get", "time": 46_095.37501 + np.arange(4) * 2.13733, "ttl": 0.1})
+    for policy in ("lru", "fifo"):
+        cluster = cluster_with(saved(log, tmp_path), {"objects": 1, "policy": policy})
+        assert (cluster_hits(cluster), "ignores its TTLs" in doubts_of(cluster)) == (0.75, True)
+
+
 def test_a_plan_accepts_ttls_in_only_some_files(tmp_path):
     log = pd.DataFrame({"key": "a", "op": ["set", "get", "get"], "time": 1_800_000_000 + np.arange(3)})
     log.to_csv(tmp_path / "1.csv", index=False)

@@ -188,6 +188,8 @@ def test_ttls_need_the_unit_of_times_that_can_be_seconds_or_days(tmp_path):
     path.write_text(f"time,key,op,ttl\n{rows}", encoding="utf-8")
     with pytest.raises(InputError, match=r"as in 'time \(s\)' or 'time \(days\)'"):
         miss_ratio_curve(Trace.read(path))
+    with pytest.raises(InputError, match="serial dates"):
+        read_lru_curve(path)
     for name, misses in [("time (s)", 0), ("time (days)", 1)]:
         path.write_text(f"{name},key,op,ttl\n{rows}", encoding="utf-8")
         assert miss_ratio_curve(Trace.read(path, count="reads"), sizes=[1]).misses.tolist() == [misses]
