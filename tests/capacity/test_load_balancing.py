@@ -13,11 +13,9 @@ from scipy.stats import poisson
 from scalemodel.capacity import dispatch, dispatch_queue
 from scalemodel.capacity import load_balancing as module
 from scalemodel.capacity._kernels import load_balancing as kernels
-from scalemodel.placement import HashRing, JumpHash, Topology
-from scalemodel.workload import Uniform, Workload, Zipf
+from scalemodel.placement import Topology
 
 POLICIES = ("random", "choices", "round_robin", "least_loaded")
-NOBODY = np.empty(0, np.int32)
 
 
 def quiet(*arguments, **options):
@@ -54,7 +52,7 @@ def arguments(policy, weights, d):
 @given(runs())
 def test_dispatch_kernel_matches_the_reference(run):
     policy, weights, d, numbers = run
-    loads = kernels.dispatch(np.array(numbers, np.uint64), NOBODY, *arguments(policy, weights, d))
+    loads = kernels.dispatch(np.array(numbers, np.uint64), *arguments(policy, weights, d))
     assert loads.tolist() == reference.dispatch(numbers, policy, d, weights)
 
 
@@ -65,7 +63,7 @@ def test_queue_kernel_matches_the_reference(run, utilisation, skipped):
     skipped = min(skipped, len(numbers) - 1)
     arrival = int(utilisation / (1 + utilisation) * 2.0**64)
     chosen = arguments(policy, weights, d)
-    found = kernels.dispatch_queue(np.array(numbers, np.uint64), NOBODY, *chosen, np.uint64(arrival), skipped, 8)
+    found = kernels.dispatch_queue(np.array(numbers, np.uint64), *chosen, np.uint64(arrival), skipped, 8)
     assert found.tolist() == pytest.approx(
         reference.dispatch_queue(numbers, policy, d, weights, arrival, skipped, 8), abs=1e-12
     )
@@ -73,7 +71,7 @@ def test_queue_kernel_matches_the_reference(run, utilisation, skipped):
 
 def test_queues_beyond_the_last_level_count_towards_it():
     numbers, policy = np.zeros(50, np.uint64), arguments("random", [1.0], 1)
-    found = kernels.dispatch_queue(numbers, NOBODY, *policy, np.uint64(1), 0, 5)
+    found = kernels.dispatch_queue(numbers, *policy, np.uint64(1), 0, 5)
     assert found.tolist() == pytest.approx([1.0, 1.0, 49 / 50, 48 / 50, 47 / 50])
 
 
@@ -150,19 +148,6 @@ def test_weighted_round_robin_matches_nginx():
     assert "".join(turns) == "aabacaa"
 
 
-def test_hashed_jobs_are_where_their_keys_are():
-    ring = HashRing(10, vnodes=16)
-    result = quiet("hash", ring, 100_000, seeds=4)
-    held = result.loads.sum(axis=0) / 400_000
-    assert np.abs(held - ring.ownership()).max() < 5 * np.sqrt(0.1 / 400_000)
-    hot = quiet("hash", ring, 10_000, workload=Zipf(1000, 1.2), seeds=4)
-    hottest = ring.lookup([0])[0]
-    assert (hot.loads[:, hottest] / 10_000 > Zipf(1000, 1.2).pmf(0) - 0.02).all()
-    assert np.array_equal(
-        hot.loads, quiet("hash", ring, 10_000, workload=Workload(1, popularity=Zipf(1000, 1.2)), seeds=4).loads
-    )
-
-
 # --- jobs that leave --------------------------------------------------------------------------------------------------
 
 
@@ -208,26 +193,11 @@ def test_round_robin_queues_match_erlang_arrivals():
 
 @pytest.mark.weekly
 def test_policies_rank_by_response_time():
-    """At 0.8 on 50 equal nodes: keys wait longest, then chance, turns, two choices, and the least loaded."""
-    policies = ("hash", "random", "round_robin", "choices", "least_loaded")
-    ring = HashRing(50, vnodes=1000)
-    responses = [quiet_queue(policy, ring, 0.8, 100_000, seeds=5).response for policy in policies]
+    """At 0.8 on 50 equal nodes: chance waits longest, then turns, two choices, and the least loaded."""
+    policies = ("random", "round_robin", "choices", "least_loaded")
+    responses = [quiet_queue(policy, 50, 0.8, 100_000, seeds=5).response for policy in policies]
     assert (np.diff(responses) < 0).all()
-    assert responses[1] == pytest.approx(5, rel=0.05)  # M/M/1: 1 / (1 - 0.8)
-
-
-def test_keys_that_overload_a_node_are_rejected():
-    ring = HashRing(10, vnodes=1)
-    with pytest.raises(
-        ValueError, match=r"n2 would get 1\.41 times its capacity: give a utilisation below 0\.424, or its queue"
-    ):
-        quiet_queue("hash", ring, 0.6, seeds=1)
-    with pytest.raises(
-        ValueError, match=r"n4 would get 3\.1 times its capacity: give a utilisation below 0\.161, or its queue"
-    ):
-        quiet_queue("hash", JumpHash(10), 0.5, workload=Zipf(100, 2.0), seeds=1)
-    uniform = quiet_queue("hash", JumpHash(10), 0.5, workload=Uniform(10**6), seeds=2, jobs=50_000)
-    assert uniform.response == pytest.approx(2, rel=0.1)
+    assert responses[0] == pytest.approx(5, rel=0.05)  # M/M/1: 1 / (1 - 0.8)
 
 
 # --- reproducible, and shown ------------------------------------------------------------------------------------------
@@ -235,7 +205,7 @@ def test_keys_that_overload_a_node_are_rejected():
 
 def test_results_are_identical_on_any_executor():
     with ThreadPoolExecutor(2) as pool:
-        for policy, nodes in (("choices", 10), ("hash", HashRing(10))):
+        for policy, nodes in (("choices", 10), ("random", 10)):
             alone = quiet(policy, nodes, 1000, seeds=[3, 1, 4])
             assert np.array_equal(alone.loads, quiet(policy, nodes, 1000, seeds=[3, 1, 4], executor=pool).loads)
         one, other = (quiet_queue("choices", 10, 0.5, 1000, seeds=3, executor=e) for e in (None, pool))
@@ -267,13 +237,10 @@ def test_results_have_a_title_table_and_plot():
 @pytest.mark.parametrize(
     ("policy", "nodes", "options", "message"),
     [
-        ("two", 3, {}, r"policy must be 'random', 'choices', 'round_robin', 'least_loaded' or 'hash' \(got 'two'\)"),
+        ("two", 3, {}, r"policy must be 'random', 'choices', 'round_robin' or 'least_loaded' \(got 'two'\)"),
         ("choices", 3, {"d": 0}, r"d must be an integer from 1 to 64 \(got 0\)"),
         ("choices", 3, {"d": 2.5}, r"d must be an integer from 1 to 64 \(got 2.5\)"),
         ("random", 0, {}, r"number of nodes must .*got 0"),
-        ("random", 3, {"workload": Zipf(10, 1.0)}, "policy 'random' ignores keys: give a workload only with 'hash'"),
-        ("hash", 3, {"workload": Workload(1)}, r"the workload has no popularity"),
-        ("hash", 3, {}, r"policy 'hash' needs a placement of the keys, such as HashRing\(nodes\)"),
     ],
 )
 def test_bad_input(policy, nodes, options, message):

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from concurrent.futures import Executor
 from dataclasses import dataclass
-from typing import Any, Literal, Protocol, get_args, runtime_checkable
+from typing import Any, Literal, get_args
 
 import numpy as np
 from numpy.typing import NDArray
@@ -13,24 +13,17 @@ lazy from matplotlib.axes import Axes
 from .._base.arrays import Floats, Ints, Words
 from .._base.check import one_of, share, whole
 from ..display import Shown, axes, band
-from ..errors import InputError
 from ..streams import random_keys
 from ..sweep import sweep
 from ..topology import Nodes, Topology, as_topology
-from ..workload import Popularity, Workload
-from ..workload.model import as_workload, popularity_of
-from ..workload.popularity import PopularityLike
 from ._kernels import load_balancing as kernels
 
-Policy = Literal["random", "choices", "round_robin", "least_loaded", "hash"]
+Policy = Literal["random", "choices", "round_robin", "least_loaded"]
 
 MAX_JOBS = 10**9
 QUEUE_LEVELS = 4096
 """The number of distinct queue lengths that are tracked."""
 
-
-SAMPLED_KEYS = 2**17
-"""The number of keys sampled to check whether a placement overloads a node."""
 
 _WARM_UP_SHARE = 0.2  # share of the events before the averages begin
 _POLICY_CODES = {
@@ -38,20 +31,7 @@ _POLICY_CODES = {
     "choices": kernels.CHOICES,
     "round_robin": kernels.ROUND_ROBIN,
     "least_loaded": kernels.LEAST_LOADED,
-    "hash": kernels.GIVEN,
 }
-
-
-@runtime_checkable
-class Placed(Protocol):
-    """Anything with a topology and a `lookup` of keys, such as a placement."""
-
-    @property
-    def topology(self) -> Topology:
-        """The nodes."""
-
-    def lookup(self, keys: Any, hashed: bool = False) -> NDArray[np.int32]:
-        """Return the node of each key."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -201,11 +181,10 @@ class DispatchQueue(Shown):
 
 def dispatch(
     policy: Policy,
-    nodes: Nodes | Placed,
+    nodes: Nodes,
     jobs: int,
     *,
     d: int = 2,
-    workload: Workload | PopularityLike | None = None,
     seeds: int | Iterable[int] = 30,
     executor: Executor | None = None,
     progress: bool = True,
@@ -214,17 +193,15 @@ def dispatch(
 
     Parameters
     ----------
-    policy : {"random", "choices", "round_robin", "least_loaded", "hash"}
+    policy : {"random", "choices", "round_robin", "least_loaded"}
         A random node by weight; the least loaded of `d` random nodes, drawn with replacement; smooth weighted round
-        robin (nginx); the least loaded of all nodes, with random tie-breaking; or the node of the job's key. Loads are
-        compared as jobs divided by weight, counting the new job.
-    nodes : int, sequence of str, Topology or placement
-        The nodes with their weights; for ``"hash"`` the placement of the keys, such as a `HashRing`.
+        robin (nginx); or the least loaded of all nodes, with random tie-breaking. Loads are compared as jobs divided by
+        weight, counting the new job.
+    nodes : int, sequence of str, or Topology
+        The nodes with their weights.
     jobs : int
     d : int
         The number of nodes that ``"choices"`` compares.
-    workload : Workload or Popularity, optional
-        The workload from which ``"hash"`` draws the keys of jobs. By default, each job has its own key.
     seeds : int or iterable of int
         The number of runs, or their seeds.
     executor : concurrent.futures.Executor, optional
@@ -241,23 +218,22 @@ def dispatch(
     ----------
     Azar, Broder, Karlin and Upfal, "Balanced allocations", STOC 1994.
     """
-    workload = None if workload is None else as_workload(workload)
+    one_of(policy, "policy", get_args(Policy))
     d = whole(d, "d", 1, 64)
     jobs = whole(jobs, "jobs", 1, MAX_JOBS)
-    run = _Run(*_validate_arguments(policy, nodes, workload), jobs, d)
-    topology = run.topology
+    topology = as_topology(nodes)
+    run = _Run(topology, jobs, d)
     loads = _run_seeds(run, policy, seeds, len(topology), executor, progress).astype(np.int64)
     return Dispatch(policy=_policy_label(policy, d), nodes=topology.nodes, fair=topology.shares, loads=loads)
 
 
 def dispatch_queue(
     policy: Policy,
-    nodes: Nodes | Placed,
+    nodes: Nodes,
     utilisation: float,
     jobs: int = 200_000,
     *,
     d: int = 2,
-    workload: Workload | PopularityLike | None = None,
     seeds: int | Iterable[int] = 30,
     executor: Executor | None = None,
     progress: bool = True,
@@ -269,7 +245,7 @@ def dispatch_queue(
 
     Parameters
     ----------
-    policy, nodes, d, workload, seeds, executor, progress
+    policy, nodes, d, seeds, executor, progress
         As for `dispatch`.
     utilisation : float
         The arrival rate divided by the sum of the weights; above 0 and below 1.
@@ -279,7 +255,7 @@ def dispatch_queue(
     Raises
     ------
     InputError
-        If an argument is invalid, or the keys overload a node.
+        If an argument is invalid.
 
     Examples
     --------
@@ -292,23 +268,12 @@ def dispatch_queue(
     ----------
     Mitzenmacher, "The power of two choices in randomized load balancing", IEEE TPDS 2001.
     """
-    workload = None if workload is None else as_workload(workload)
+    one_of(policy, "policy", get_args(Policy))
     utilisation = share(utilisation, "utilisation", ends=False)
     d = whole(d, "d", 1, 64)
     jobs = whole(jobs, "jobs", 1, MAX_JOBS)
-    run = _Run(*_validate_arguments(policy, nodes, workload), jobs, d, utilisation)
-    topology = run.topology
-    if run.placement is not None:
-        relative_load = np.bincount(run.owners(SAMPLED_KEYS, 0), minlength=len(topology)) / (
-            SAMPLED_KEYS * topology.shares
-        )
-        busiest = int(relative_load.argmax())
-        if utilisation * relative_load[busiest] >= 1:
-            load_text = (
-                f"{topology.nodes[busiest]} would get {utilisation * relative_load[busiest]:.3g} times its capacity"
-            )
-            limit_text = f"{1 / relative_load[busiest]:.3g}"
-            raise InputError(f"{load_text}: give a utilisation below {limit_text}, or its queue grows without bound")
+    topology = as_topology(nodes)
+    run = _Run(topology, jobs, d, utilisation)
     tails = _run_seeds(run, policy, seeds, QUEUE_LEVELS, executor, progress)
     longest_queue = int(np.flatnonzero(tails.any(axis=0)).max())
     return DispatchQueue(
@@ -325,8 +290,6 @@ class _Run:
     """One run of a policy; a class, so that it can be sent to other processes."""
 
     topology: Topology
-    placement: Placed | None
-    popularity: Popularity | None
     jobs: int
     d: int
     utilisation: float | None = None
@@ -337,27 +300,16 @@ class _Run:
         policy_arguments = _POLICY_CODES[policy], 1 if policy == "random" else self.d, weights, share_thresholds
         if self.utilisation is None:
             random_words = random_keys(self.jobs, seed)
-            owners = self.owners(self.jobs, seed)
-            values = kernels.dispatch(random_words, owners, *policy_arguments).astype(np.float64)
+            values = kernels.dispatch(random_words, *policy_arguments).astype(np.float64)
         else:
             arrival_share = self.utilisation / (1 + self.utilisation)  # of all events
             random_words = random_keys(round(self.jobs / arrival_share), seed)
-            owners = self.owners(len(random_words), seed)
             arrival_threshold = np.uint64(arrival_share * 2.0**64)
             warm_up_events = round(_WARM_UP_SHARE * len(random_words))
             values = kernels.dispatch_queue(
-                random_words, owners, *policy_arguments, arrival_threshold, warm_up_events, QUEUE_LEVELS
+                random_words, *policy_arguments, arrival_threshold, warm_up_events, QUEUE_LEVELS
             ) / len(weights)
         return pd.DataFrame({"value": values})
-
-    def owners(self, jobs: int, seed: int) -> NDArray[np.int32]:
-        """Return the nodes of the jobs' keys for key-based policies. Keys use their own random stream."""
-        if self.placement is None:
-            return np.empty(0, np.int32)
-        keys_seed = seed ^ 2**63
-        if self.popularity is None:
-            return self.placement.lookup(random_keys(jobs, keys_seed), hashed=True)
-        return self.placement.lookup(self.popularity.keys_at(self.popularity.sample(jobs, keys_seed)))
 
 
 def _run_seeds(
@@ -366,20 +318,6 @@ def _run_seeds(
     """Return the values of each seed's run, ``float64[seeds, width]``."""
     frame = sweep(run, {"policy": [policy]}, seeds, executor=executor, progress=progress)
     return frame["value"].to_numpy(np.float64).reshape(-1, width)
-
-
-def _validate_arguments(
-    policy: Policy, nodes: Nodes | Placed, workload: Workload | Popularity | None
-) -> tuple[Topology, Placed | None, Popularity | None]:
-    one_of(policy, "policy", get_args(Policy))
-    if workload is not None and policy != "hash":
-        raise InputError(f"policy {policy!r} ignores keys: give a workload only with 'hash'")
-    popularity = None if workload is None else popularity_of(workload)
-    if isinstance(nodes, Placed):
-        return nodes.topology, nodes if policy == "hash" else None, popularity
-    if policy == "hash":
-        raise InputError("policy 'hash' needs a placement of the keys, such as HashRing(nodes)")
-    return as_topology(nodes), None, popularity
 
 
 def _share_thresholds(shares: Floats) -> Words:

@@ -12,7 +12,7 @@ from scalemodel._kernels.hashing import high_product, splitmix64
 U64 = np.uint64
 GAMMA = U64(0x9E3779B97F4A7C15)
 
-CHOICES, ROUND_ROBIN, LEAST_LOADED, GIVEN = range(4)
+CHOICES, ROUND_ROBIN, LEAST_LOADED = range(3)
 
 
 @kernel
@@ -80,18 +80,18 @@ def pick(policy, number, d, loads, credits, weights, ends):
 
 
 @kernel
-def dispatch(numbers, owners, policy, d, weights, ends):
-    """Return each node's final number of jobs, when no job leaves. The policy GIVEN uses the owners."""
+def dispatch(numbers, policy, d, weights, ends):
+    """Return each node's final number of jobs, when no job leaves."""
     loads = np.zeros(len(weights), np.int64)
     credits = np.zeros(len(weights), np.float64)
     for i in range(len(numbers)):
-        node = owners[i] if policy == GIVEN else pick(policy, numbers[i], d, loads, credits, weights, ends)
+        node = pick(policy, numbers[i], d, loads, credits, weights, ends)
         loads[node] += 1
     return loads
 
 
 @kernel
-def dispatch_queue(numbers, owners, policy, d, weights, ends, arrival, skipped, levels):
+def dispatch_queue(numbers, policy, d, weights, ends, arrival, skipped, levels):
     """Return the time average of the number of nodes with at least k jobs, for k below `levels`.
 
     Events occur at a constant rate. An event whose random number is below `arrival` is a new job. Any other event
@@ -104,12 +104,10 @@ def dispatch_queue(numbers, owners, policy, d, weights, ends, arrival, skipped, 
     holding[0] = len(weights)
     since = np.full(levels + 1, skipped, np.int64)
     totals = np.zeros(levels + 1, np.float64)
-    jobs = 0
     for i in range(len(numbers)):
         number = splitmix64(numbers[i])
         if numbers[i] < arrival:
-            node = owners[jobs] if policy == GIVEN else pick(policy, number, d, loads, credits, weights, ends)
-            jobs += 1
+            node = pick(policy, number, d, loads, credits, weights, ends)
             loads[node] += 1
             level = min(loads[node], levels)
             change = 1
