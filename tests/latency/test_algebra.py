@@ -24,7 +24,6 @@ from scalemodel.latency import (
     fastest,
     fit,
     hedge_curve,
-    hedged,
     kth_of,
     optimal_hedge,
     retry,
@@ -164,13 +163,6 @@ def test_the_best_hedge_within_a_budget_is_the_best_of_the_curve():
     assert best.extra_load <= 0.05 + 1e-9
     curve = hedge_curve(part, percentiles=[0.99])
     assert best.quantile(0.99) <= curve.quantiles[curve.extra_load <= 0.05, 0].min() * (1 + 1e-6)
-
-
-@pytest.mark.slow
-def test_the_best_tied_hedge_is_the_first_within_the_budget():
-    part = Uniform(1.0, 2.0)
-    best = optimal_hedge(part, 0.02, cancel="tied")
-    assert best.extra_load <= 0.02 < hedged(part, 0.999 * best.delay, cancel="tied").extra_load
 
 
 @pytest.mark.weekly

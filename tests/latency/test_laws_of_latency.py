@@ -183,7 +183,7 @@ def test_units_of_extra_loads(seed):
         return [
             [[timeout(trip, limit).failure_probability, retry(trip, limit, 3).extra_load] for limit in limits],
             hedge_curve(trip, limits).extra_load,
-            hedged(trip, time(draw()), cancel="tied").extra_load,
+            hedged(trip, time(draw())).extra_load,
             optimal_hedge(trip, 0.1).delay / unit,
             fastest(correlated([trip, log + time(3)], 0.5)).mean() / unit,
         ]
@@ -247,7 +247,7 @@ def effects(result):
 
 
 # Each argument has a value and another one.
-HEDGE = {"part": (LOG, 2 * LOG), "backup": (None, LOG / 2), "cancel": ("none", "tied")}
+HEDGE = {"part": (LOG, 2 * LOG), "backup": (None, LOG / 2)}
 TWO_PARTS = ([LOG, SMOOTH], [LOG, SLOW])
 TIMES = (0.002, 0.005)
 ARGUMENTS = {

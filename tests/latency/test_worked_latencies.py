@@ -23,7 +23,6 @@ from scalemodel.latency import (
     fit,
     hedge_curve,
     hedged,
-    optimal_hedge,
     retry,
     shared,
     slowest,
@@ -98,12 +97,6 @@ def test_point_masses_of_truncated_and_retried_calls():
     retried = retry(steps, 2.5, 2, backoff=0.5)
     assert np.array(retried.atoms) == pytest.approx(np.array([[1, 2, 4, 5, 5.5], [0.2, 0.4, 0.08, 0.16, 0.16]]))
     assert retry(Uniform(0, 5), 2, 2, backoff=1.0).pdf([1, 2.5, 4]) == pytest.approx([0.2, 0, 0.6 * 0.2])
-
-
-def test_a_tied_hedge_costs_the_time_for_which_both_requests_run():
-    assert hedged(Exponential(2.0), 3.0, cancel="tied").extra_load == pytest.approx(0, abs=1e-9)
-    assert hedged(Constant(4.0), 3.0, cancel="tied").extra_load == pytest.approx(1 / 4)
-    assert optimal_hedge(Constant(4.0), 0.3, cancel="tied").delay == pytest.approx(2.8)
 
 
 def test_the_faster_and_the_slower_of_two_constants():

@@ -13,7 +13,7 @@ from ..display import Shown, axes, format_share
 from ..errors import InputError
 from ..latency.base import Latency
 from ..latency.data import LatencyLike, latency_of
-from ..latency.hedging import Cancel, Delay, Hedged, HedgesByDelay, Percentile, hedged
+from ..latency.hedging import Delay, Hedged, HedgesByDelay, Percentile, hedged
 
 
 @dataclass(frozen=True, eq=False)
@@ -62,7 +62,6 @@ def learned_hedge(
     percentile: float = 0.99,
     start: float = 0.0,
     backup: LatencyLike | None = None,
-    cancel: Cancel = "none",
     updates: int = 1000,
 ) -> LearnedHedge:
     """Model a hedging delay that is repeatedly set to a percentile of the hedged latency.
@@ -74,7 +73,7 @@ def learned_hedge(
 
     Parameters
     ----------
-    part, backup, cancel
+    part, backup
         As for `hedged`.
     percentile : float
         The percentile to learn, between 0 and 1.
@@ -99,14 +98,14 @@ def learned_hedge(
     backup = None if backup is None else latency_of(backup, "backup")
     p = Percentile(percentile).p
     max_updates = _check.whole(updates, "the number of updates", 1, 10**6)
-    latencies = [hedged(part, _check.duration(start, "the first delay of a hedge"), backup, cancel)]
+    latencies = [hedged(part, _check.duration(start, "the first delay of a hedge"), backup)]
     settled = False
     while not settled and len(latencies) <= max_updates:
         delay = latencies[-1].quantile(p)
         settled = math.isclose(delay, latencies[-1].delay, rel_tol=1e-6)
         if settled:
             latencies.pop()
-        latencies.append(hedged(part, delay, backup, cancel))
+        latencies.append(hedged(part, delay, backup))
     return LearnedHedge(tuple(latencies), p, settled)
 
 
@@ -145,7 +144,7 @@ class LoadedHedge(Shown):
 
 
 def hedged_under_load(
-    response: Callable[[float], Latency], utilisation: float, after: Delay | float | str, cancel: Cancel = "none"
+    response: Callable[[float], Latency], utilisation: float, after: Delay | float | str
 ) -> LoadedHedge:
     """Return the hedged latency of servers, including the effect of the load that hedging adds.
 
@@ -155,7 +154,7 @@ def hedged_under_load(
         Maps a utilisation from 0 to below 1 to a `Latency`, which must increase with the load.
     utilisation : float
         The utilisation without hedging, between 0 and 1.
-    after, cancel
+    after
         As for `hedged`. Percentiles refer to the response time under the resulting load.
 
     Returns
@@ -182,7 +181,7 @@ def hedged_under_load(
     0.84 1.032
     0.945 1.5
     """
-    hedge = _equilibrium_hedge(response, _check.share(utilisation, "the utilisation", ends=False), after, cancel)
+    hedge = _equilibrium_hedge(response, _check.share(utilisation, "the utilisation", ends=False), after)
     if hedge is None:
         raise InputError(
             f"hedging overloads servers at a utilisation of {utilisation!r}: use a longer delay, or do not hedge"
@@ -191,12 +190,12 @@ def hedged_under_load(
 
 
 def _equilibrium_hedge(
-    response: Callable[[float], Latency], utilisation: float, after: Delay | float | str, cancel: Cancel
+    response: Callable[[float], Latency], utilisation: float, after: Delay | float | str
 ) -> LoadedHedge | None:
     """Return the hedge under the load that it causes, or None if that load diverges."""
     extra_load = 0.0
     while (load := utilisation * (1 + extra_load)) < 1:
-        latency = hedged(response(load), after, cancel=cancel)
+        latency = hedged(response(load), after)
         previous_extra_load = extra_load
         extra_load = latency.extra_load
         if abs(extra_load - previous_extra_load) <= 1e-12:
@@ -207,13 +206,13 @@ def _equilibrium_hedge(
 
 
 def break_even_utilisation(
-    response: Callable[[float], Latency], after: Delay | float | str, percentile: float = 0.99, cancel: Cancel = "none"
+    response: Callable[[float], Latency], after: Delay | float | str, percentile: float = 0.99
 ) -> float:
     """Return the highest utilisation at which hedging lowers a percentile, including the load that it adds.
 
     Parameters
     ----------
-    response, after, cancel
+    response, after
         As for `hedged_under_load`.
     percentile : float
         The percentile to lower, between 0 and 1.
@@ -232,7 +231,7 @@ def break_even_utilisation(
     p = Percentile(percentile).p
 
     def helps(utilisation: float) -> bool:
-        hedge = _equilibrium_hedge(response, utilisation, after, cancel)
+        hedge = _equilibrium_hedge(response, utilisation, after)
         return hedge is not None and hedge.law.quantile(p) < hedge.plain.quantile(p)
 
     low, high = bisected(helps, 0.0, 1.0, xtol=1e-9)
