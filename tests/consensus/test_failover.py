@@ -79,11 +79,10 @@ def test_phi_adapts_and_a_fixed_timeout_does_not():
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.weekly(unless=["12-random", "2-random"])
-@pytest.mark.parametrize(("members", "order"), [(12, "random"), (12, "round robin"), (2, "random"), (3, "round robin")])
-def test_swim_by_simulation(members, order):
-    watch = Swim(members, 1.0, 0.5, 0, suspicion=0.0, order=order)
-    times = reference.swim_detection(members, np.random.default_rng(2), 8000, order == "round robin")
+@pytest.mark.parametrize("members", [12, 2])
+def test_swim_by_simulation(members):
+    watch = Swim(members, 1.0, 0.5, 0, suspicion=0.0)
+    times = reference.swim_detection(members, np.random.default_rng(2), 8000)
     assert watch.detection.mean() == pytest.approx(np.mean(times), abs=4 * np.std(times) / 8000**0.5 + 0.002)
     assert stats.kstest(times, watch.detection.cdf).pvalue > 1e-3
 
@@ -95,8 +94,6 @@ def test_swim_of_the_paper():
     assert watch.unanswered == pytest.approx((1 - 0.95**2) * (1 - 0.95**4) ** 3)
     assert watch.suspicion_time == pytest.approx(4 * 6)
     assert Swim(100, suspicion=0.0).mistake_rate == Swim(100, suspicion=0.0).suspicion_rate
-    # in turn, nobody waits for longer than two rounds
-    assert Swim(5, suspicion=0.0, order="round robin").detection.support[1] <= 2 * 4 + 1
     assert Swim(100, loss=0.05).mistake_rate < Swim(100, loss=0.05).suspicion_rate
 
 
@@ -176,7 +173,6 @@ def test_tuning_picks_an_intermediate_timeout():
         (lambda: Swim(1), "members"),
         (lambda: Swim(timeout=1.0), "not below the protocol period"),
         (lambda: Swim(network=0.3), "not above the round trip"),
-        (lambda: Swim(order="sorted"), "'round robin'"),
         (lambda: compare_detectors([]), "no detectors"),
         (lambda: failover_budget(1.0, 99.99), "between 0 and 1"),
         (lambda: failover_budget(1.0, 0.9999), "for an availability of 99.99%, pass 0.0001"),

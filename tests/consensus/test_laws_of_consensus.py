@@ -175,7 +175,7 @@ ARGUMENTS = {
     "Swim": (
         lambda **arguments: detector_figures(consensus.Swim(**arguments)),
         {"network": Exponential(0.1)},
-        {"members": 10, "period": 2, "timeout": 0.3, "helpers": 1, "loss": 0.1, "suspicion": 2, "order": "round robin"},
+        {"members": 10, "period": 2, "timeout": 0.3, "helpers": 1, "loss": 0.1, "suspicion": 2},
     ),
     # Exceptions: a cold start has no heartbeat, and ticks have no `timer_slack`.
     "RaftElection": (

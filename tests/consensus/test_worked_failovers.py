@@ -1,6 +1,5 @@
 """Commits, detectors and election timers with numbers that can be followed by hand."""
 
-import itertools
 import math
 
 import numpy as np
@@ -109,17 +108,6 @@ def test_false_positives_of_swim():
     unanswered = (1 - 0.81 * stats.gamma.cdf(0.5 / 0.3, 2)) * (1 - 0.81**2 * stats.gamma.cdf(5, 4)) ** 2
     assert swim.expected_first_probe == pytest.approx(2 * 27 / 19)
     assert swim.mistake_rate == pytest.approx(unanswered / 2 * (8 / 27 + 19 / 27 * unanswered) ** 3)
-
-
-@pytest.mark.parametrize("probes", [1, 2, 3, 5])
-def test_round_robin_probes_by_enumeration(probes):
-    """The failed member has any place in this round and in the next. A period and the suspicion then take 8 s."""
-    missed = [
-        not {place, 4 + next_place} & set(range(start, start + probes))
-        for start, place, next_place in itertools.product(range(4), repeat=3)
-    ]
-    swim = Swim(5, 2.0, suspicion=3.0, order="round robin")
-    assert swim.detection.sf(8 + 2 * probes) == pytest.approx(np.mean(missed) ** 4)
 
 
 @pytest.mark.parametrize(("check_quorum", "disruption"), [(False, 0.0), (True, 7.0)])

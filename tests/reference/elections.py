@@ -197,7 +197,7 @@ def mistakes(
     return sum(b - a > timeout for a, b in itertools.pairwise(arrivals)) / (beats * interval)
 
 
-def swim_detection(members: int, random: np.random.Generator, trials: int, in_turn: bool) -> list[float]:
+def swim_detection(members: int, random: np.random.Generator, trials: int) -> list[float]:
     """Periods from a failure to the end of the first probe; all others probe once a period, at times of their own."""
     times = []
     for _ in range(trials):
@@ -205,12 +205,7 @@ def swim_detection(members: int, random: np.random.Generator, trials: int, in_tu
         for _ in range(members - 1):
             others = members - 1
             phase = float(random.random())  # until this member's next probe
-            if in_turn:
-                here = int(random.integers(others))  # the place in its round of the next probe
-                rounds = [int(random.integers(others)) for _ in range(2)]
-                periods = rounds[0] - here if rounds[0] >= here else others - here + rounds[1]
-            else:
-                periods = int(random.geometric(1 / others)) - 1
+            periods = int(random.geometric(1 / others)) - 1
             soonest = min(soonest, phase + periods)
         times.append(soonest + 1)
     return times

@@ -255,6 +255,8 @@ class PhiAccrual(FixedTimeout):
 class Swim(FailureDetector):
     """The SWIM failure detector: direct probes, then indirect probes, then suspicion, then a declared failure.
 
+    Each probe goes to a random member.
+
     Parameters
     ----------
     members : int
@@ -272,8 +274,6 @@ class Swim(FailureDetector):
     suspicion : float
         The suspicion multiplier. A suspect is declared failed if it responds to no probe for this multiple of max(1,
         log10(members)) periods. With 0, it is declared failed immediately. memberlist uses 4.
-    order : {"random", "round robin"}
-        The probe order: a random member each time, or shuffled round robin (section 4.3 of the paper).
 
     Examples
     --------
@@ -293,7 +293,6 @@ class Swim(FailureDetector):
     network: Latency
     loss: float
     suspicion: float
-    order: Literal["random", "round robin"]
 
     def __init__(
         self,
@@ -305,9 +304,7 @@ class Swim(FailureDetector):
         loss: float = 0.0,
         *,
         suspicion: float = 4.0,
-        order: Literal["random", "round robin"] = "random",
     ) -> None:
-        _check.one_of(order, "order", ("random", "round robin"))
         members = _check.whole(members, "members", 2, 10**6)
         vars(self).update(
             members=members,
@@ -317,7 +314,6 @@ class Swim(FailureDetector):
             network=as_latency(network, "the network delay"),
             loss=_checked_loss(loss),
             suspicion=_check.number(suspicion, "the suspicion multiplier"),
-            order=order,
         )
         if self.timeout >= self.period:
             raise InputError(
@@ -372,11 +368,7 @@ class Swim(FailureDetector):
         round-robin order, the member is probed once per round, at a position that is reshuffled each round.
         """
         peers = self.members - 1
-        probe_counts = range(62)
-        if self.order == "random":
-            p_missed = (1 - 1 / peers) ** np.array(probe_counts, float)
-        else:
-            p_missed = np.array([_round_robin_miss_probability(k, peers) for k in probe_counts])
+        p_missed = (1 - 1 / peers) ** np.arange(62.0)
         periods = np.linspace(0.0, 60.0, 6001)
         whole_periods = np.floor(periods).astype(int)
         fraction = periods - whole_periods
@@ -417,15 +409,6 @@ def _checked_loss(value: Any) -> float:
     if loss == 1:
         raise InputError("the loss rate must be below 1, or no message ever arrives")
     return loss
-
-
-def _round_robin_miss_probability(probes: int, peers: int) -> float:
-    """Return the probability that consecutive probes by one member, in shuffled rounds, all miss another member."""
-    probes_in_first_round = np.arange(1, min(probes - 1, peers) + 1)  # if the probes span two rounds
-    p_missed_in_both = (1 - probes_in_first_round / peers) * np.maximum(
-        1 - (probes - probes_in_first_round) / peers, 0.0
-    )
-    return float(max(peers - probes + 1, 0) * (1 - probes / peers) + p_missed_in_both.sum()) / peers if probes else 1.0
 
 
 def _latency_from_cdf(times: Floats, cdf: Floats) -> Latency:
