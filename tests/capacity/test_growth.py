@@ -1,6 +1,5 @@
 """The month in which a growing cluster is full, and the nodes of each year."""
 
-import datetime
 import math
 
 import pytest
@@ -10,13 +9,12 @@ from scalemodel.units import years
 from scalemodel.workload import DiurnalLoad, Workload
 
 
-def test_capacity_date_is_the_last_day_within_capacity():
-    answer = full_at(1000.0, 20, 100, growth=0.5, utilisation=0.7, start="2027-03-01")
-    time = answer.full_in[1]
+def test_capacity_is_reached_when_the_load_meets_the_limit():
+    answer = full_at(1000.0, 20, 100, growth=0.5, utilisation=0.7)
+    time = answer.full_in
     assert time == pytest.approx(math.log(1.4) / math.log(1.5) * years)
-    assert answer.load_after(time / years)[1] == pytest.approx(20 * 100 * 0.7)
-    assert answer.full_on == datetime.date(2027, 12, 29)
-    assert answer.title == "20 nodes are at capacity in 9 months, in December 2027; 49 are needed in 3 years"
+    assert answer.load_after(time / years) == pytest.approx(20 * 100 * 0.7)
+    assert answer.title == "20 nodes are at capacity in 9 months; 49 are needed in 3 years"
 
 
 def test_each_year_has_the_fewest_nodes_that_are_enough():
@@ -28,30 +26,22 @@ def test_each_year_has_the_fewest_nodes_that_are_enough():
         assert row.enough == (row.nodes <= 20)
 
 
-def test_percentiles_of_the_growth_are_percentiles_of_the_date():
-    shares = (0.1, 0.3, 0.8)
-    band = full_at(Workload(DiurnalLoad(500, 2.2)), 20, 100, growth=shares)
-    assert band.load == pytest.approx(1100)
-    each = [full_at(1100, 20, 100, growth=share).full_in[0] for share in shares]
-    assert band.full_in == pytest.approx(each[::-1])
-    assert [full_at(1100, 20, 100, growth=share).nodes_after(3)[0] for share in shares] == list(band.nodes_after(3))
-    assert {"nodes_p5", "nodes_p95"} < set(band.to_frame().columns)
-    assert "operations/s" in band.plot().get_ylabel()
+def test_a_workload_grows_from_its_peak():
+    answer = full_at(Workload(DiurnalLoad(500, 2.2)), 20, 100, growth=0.3)
+    assert answer.load == pytest.approx(1100)
+    assert "operations/s" in answer.plot().get_ylabel()
 
 
 def test_growth_given_as_a_percentage_warns():
     with pytest.warns(UserWarning, match="^growth is 20, which is 2000% per year: for 20%, give 0.2$"):
-        assert full_at(1000, 20, 100, growth=20).growth[1] == 20
+        assert full_at(1000, 20, 100, growth=20).growth == 20
 
 
 def test_capacity_reached_today_or_never():
     assert full_at(1000, 10, 100, growth=0.2).title.startswith("10 nodes are at capacity today: the peak needs 15")
-    assert full_at(1000, 10, 100, growth=0.2).full_in == (0, 0, 0)
-    steady = full_at(1000, 20, 100, growth=0, start=datetime.date(2027, 1, 1))
-    assert steady.full_on is None
+    assert full_at(1000, 10, 100, growth=0.2).full_in == 0
+    steady = full_at(1000, 20, 100, growth=0)
     assert steady.title == "20 nodes are enough as long as the load does not grow"
-    assert "with high growth, capacity is reached in 14 months" in full_at(1000, 20, 100, growth=(-0.1, 0, 0.33)).title
-    assert "(14 to never)" in full_at(1000, 20, 100, growth=(-0.1, 0.1, 0.33)).title
     assert steady.plot().get_title() == steady.title
 
 
@@ -62,8 +52,6 @@ def test_capacity_reached_today_or_never():
         ((1, 0, 1, 0.1), r"nodes must .*got 0"),
         ((1, 1, 0, 0.1), r"capacity must .*got 0"),
         ((1, 1, 1, -1), r"growth must be -0.99 or more, where 0.4 is 40% per year \(got -1\)"),
-        ((1, 1, 1, (0.3, 0.2, 0.1)), "growth must be the 5th percentile, median and 95th percentile, in this"),
-        ((1, 1, 1, (0.3, 0.2)), "growth must be the 5th percentile, median and 95th percentile, in this"),
         ((1, 1, 1, 0.1, 70), r"did you mean 0.7"),
     ],
 )
