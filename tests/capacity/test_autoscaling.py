@@ -147,7 +147,7 @@ def test_equals_the_algorithm_pod_by_pod(seed):
 def test_a_spike_by_hand():
     """Busy replicas show 100%, so against 70% the autoscaler asks for 10/7 of those it knows, again and again."""
     answer = autoscale(SALE, 100, Autoscaler(0.7, 150))
-    table = answer.over_time().set_index("time_s")
+    table = pd.DataFrame({"replicas": answer.replicas, "ready": answer.ready}, index=answer.times[:-1])
     assert table.loc[0, "replicas"] == 29
     assert table.loc[1815, "replicas"] == 29
     assert table.loc[1830, "replicas"] == math.ceil(29 / 0.7)
@@ -163,7 +163,7 @@ def test_requests_as_a_metric_show_the_whole_spike_at_once():
         autoscale(SALE, 100, Autoscaler(0.7, 150, metric=metric, up=ScalingRules((("percent", 900, 15),))))
         for metric in ("utilisation", "requests")
     )
-    assert asked.over_time().set_index("time_s").loc[1830, "replicas"] == 86
+    assert asked.replicas[asked.times[:-1] == 1830].tolist() == [86]
     assert asked.bad_share < busy.bad_share / 2
 
 

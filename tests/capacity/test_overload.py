@@ -102,9 +102,7 @@ def test_tables_and_picture():
     answer = overloaded(HOUR, 1000, timeout=30)
     figures = answer.to_frame().set_index("quantity")["value"]
     assert figures["longest wait"] == pytest.approx(30)
-    series = answer.over_time()
-    assert list(series.columns) == ["time_s", "load", "capacity", "queue", "wait_s", "refused"]
-    assert series["refused"].sum() / figures["requests"] == pytest.approx(figures["turned away"])
+    assert answer.refused.sum() / figures["requests"] == pytest.approx(figures["turned away"])
     ax = answer.plot()
     assert [text.get_text() for text in ax.get_legend().get_texts()] == ["load", "capacity", "overloaded"]
     assert len(overloaded(10, 1000).plot().get_legend().get_texts()) == 2
