@@ -459,14 +459,6 @@ LACKING = RoundTrips({("a", "b"): 0.01, ("b", "c"): 0.01}, within=0.001)
         (lambda: FlexiblePaxos(PLAIN, q1=6, q2=3), r"q1 \(for 5 replicas\) must be an integer from 1 to 5 \(got 6\)"),
         (lambda: FlexiblePaxos(PLAIN, q1=5, q2=0), r"q2 \(for 5 replicas\) must be an integer from 1 to 5 \(got 0\)"),
         (lambda: PrimaryBackup(PLAIN, acks=5), r"acks \(for 4 backups\) must be an integer from 0 to 4 \(got 5\)"),
-        (
-            lambda: FastPaxos(PLAIN, fast=3),
-            r"with 5 replicas, 2 \* classic must exceed 5 and 2 \* fast \+ classic must",
-        ),
-        (
-            lambda: FastPaxos(PLAIN, classic=2),
-            r"with 5 replicas, 2 \* classic must exceed 5 and 2 \* fast \+ classic must",
-        ),
         (lambda: FastPaxos(PLAIN, conflict_rate=2), r"conflict rate must .*got 2"),
         (lambda: EPaxos(PLAIN, conflict_rate=math.nan), r"the conflict rate must .*got nan"),
         (

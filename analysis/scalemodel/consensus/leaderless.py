@@ -1,10 +1,9 @@
 """Protocols in which any replica, or the client itself, may coordinate a write."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import ClassVar
 
 from .._base import check as _check
-from ..errors import InputError
 from ..latency import Latency, Mixture
 from .deployment import wait_for
 from .leader_based import Led
@@ -100,9 +99,6 @@ class FastPaxos(Led):
         The replica that resolves collisions. By default, the one with the lowest mean commit latency.
     conflict_rate : float
         The share of commands that collide.
-    fast, classic : int, optional
-        The quorum sizes. Any two fast quorums and a classic quorum must intersect, as must any two classic quorums. The
-        defaults are the smallest: about three quarters, and a majority.
 
     Examples
     --------
@@ -119,41 +115,38 @@ class FastPaxos(Led):
     """
 
     conflict_rate: float = 0.0
-    fast: int | None = None
-    classic: int | None = None
-    _quorums: tuple[int, int] = field(init=False, repr=False, compare=False)
 
     reads: ClassVar[tuple[str, ...]] = ("lease", "log", "stale")
 
     def _validate(self) -> None:
-        n = self.n
         _check.share(self.conflict_rate, "the conflict rate")
-        classic_quorum = n // 2 + 1 if self.classic is None else _check.whole(self.classic, "classic", 1, n)
-        fast_quorum = n - (classic_quorum - 1) // 2 if self.fast is None else _check.whole(self.fast, "fast", 1, n)
-        if 2 * classic_quorum <= n or 2 * fast_quorum + classic_quorum <= 2 * n:
-            raise InputError(
-                f"with {n} replicas, 2 * classic must exceed {n} and 2 * fast + classic must exceed {2 * n} (got fast "
-                f"= {fast_quorum}, classic = {classic_quorum})"
-            )
-        vars(self).update(classic=classic_quorum, fast=fast_quorum, _quorums=(classic_quorum, fast_quorum))
+
+    @property
+    def classic(self) -> int:
+        """The size of a classic quorum: a majority."""
+        return self.n // 2 + 1
+
+    @property
+    def fast(self) -> int:
+        """The smallest size at which any two fast quorums and a classic quorum intersect: about three quarters."""
+        return self.n - (self.classic - 1) // 2
 
     def round_latency(self) -> Latency:
         """Return the time of the classic round that resolves a collision."""
-        return self._quorum_write_latency(self._quorums[0])
+        return self._quorum_write_latency(self.classic)
 
     def path_latency(self, client: str, slow: bool = False) -> Latency:
         """Return the latency of a command without or with a collision."""
-        classic_quorum, fast_quorum = self._quorums
         operation = "commits of FastPaxos"
         routes = {replica: self.deployment.reach(client, replica) for replica in self.deployment.up}
         if not slow:
-            return wait_for(fast_quorum, [route.stored for route in routes.values()], operation)
+            return wait_for(self.fast, [route.stored for route in routes.values()], operation)
         store_times = ((replica, route.one_way + self.deployment.storage) for replica, route in routes.items())
         votes = [latency + self.deployment.between(replica, self.head).one_way for replica, latency in store_times]
-        return wait_for(classic_quorum, votes, operation) + self.round_latency() + routes[self.head].one_way
+        return wait_for(self.classic, votes, operation) + self.round_latency() + routes[self.head].one_way
 
     def _commit(self, client: str) -> Latency:
-        return _fast_or_slow(self, client, self._quorums[1], self.conflict_rate)
+        return _fast_or_slow(self, client, self.fast, self.conflict_rate)
 
     def _read(self, client: str, read: str) -> Latency:
         return {"lease": self._leader_round_trip, "log": self._commit, "stale": self._nearest_round_trip}[read](client)
@@ -161,7 +154,7 @@ class FastPaxos(Led):
     @property
     def resilience(self) -> int:
         """The number of replica failures that classic rounds tolerate. Fast rounds need `fast` replicas."""
-        return self.n - self._quorums[0]
+        return self.n - self.classic
 
     @property
     def messages_per_commit(self) -> float:
