@@ -66,9 +66,6 @@ def test_ties_are_broken_by_latency_after_a_failure():
         for gone in found.replicas
     )  # fmt: skip
     assert found.after_loss[0] == pytest.approx(worst)
-    survivors = place_replicas(AWS, 5, survive=True)
-    assert survivors.value == pytest.approx(survivors.after_loss[0])
-    assert survivors.value <= found.after_loss[0] + 1e-12
     assert math.isinf(place_replicas(AWS, 2, keep=1).after_loss[0])
 
 

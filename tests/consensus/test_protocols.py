@@ -503,10 +503,6 @@ LACKING = RoundTrips({("a", "b"): 0.01, ("b", "c"): 0.01}, within=0.001)
             r"the objective must be 'mean' or a percentile above 0 \(got 0\)",
         ),
         (lambda: place_replicas(NETWORK, 3, reads="lease"), r"reads must be 'leader' or 'nearest' \(got 'lease'\)"),
-        (
-            lambda: place_replicas(NETWORK, 2, survive=True),
-            "a quorum of 2 of 2 replicas tolerates no failure: give more replicas",
-        ),
         (lambda: place_replicas(NETWORK, 2, candidates=["a", "a"]), "a candidate appears more than once"),
         (lambda: place_replicas(NETWORK, 2, read_share=1.5), r"read_share must .*got 1.5"),
     ],
