@@ -308,7 +308,6 @@ def test_distances_in_closed_form():
     assert seconds(Chain(PLAIN), "c", "tail") == pytest.approx(50 * ms)
     assert seconds(Spanner(PLAIN, "b"), "d", "strong") == pytest.approx((1 + 60) * ms)
     assert seconds(Spanner(PLAIN, "b"), "d", "stale") == pytest.approx(1 * ms)
-    assert Spanner(PLAIN, "b").read_write_latency("a").mean() == pytest.approx((10 + 10 + 25) * ms)
     everyone = raft.commit_latency()
     assert everyone.mean() == pytest.approx(np.mean([seconds(raft, x) for x in PLACES]))
     with_noise = Raft(NOISY, "b").commit_latency("a").mean()

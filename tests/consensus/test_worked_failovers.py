@@ -62,7 +62,6 @@ def test_a_commit_from_the_first_site(protocol, commit_ms, messages, resilience)
 def test_reads_and_degraded_commits():
     aurora = Aurora(SITES, "b", write=3, read=3)
     assert [aurora.read_latency("a", kind).mean() / ms for kind in aurora.reads] == pytest.approx([11, 35])
-    assert Spanner(SITES, "b").read_write_latency("a").mean() / ms == pytest.approx(10 + 10 + 28)
 
 
 def test_a_primary_waits_for_its_own_disk_too():

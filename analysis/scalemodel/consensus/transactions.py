@@ -37,8 +37,8 @@ class TrueTime:
     Examples
     --------
     >>> clock = TrueTime()
-    >>> round(1e3 * clock.uncertainty.mean(), 3), round(1e3 * clock.commit_wait.quantile(0.99), 2)
-    (4.0, 13.88)
+    >>> round(1e3 * clock.commit_wait.mean(), 3), round(1e3 * clock.commit_wait.quantile(0.99), 2)
+    (8.0, 13.88)
 
     References
     ----------
@@ -55,12 +55,6 @@ class TrueTime:
         _check.duration_field(self, "poll", "the poll interval", may_be_zero=False)
 
     @property
-    def uncertainty(self) -> Latency:
-        """Half the width of the interval that holds the true time, at a moment drawn at random."""
-        max_drift = self.drift * self.poll
-        return Uniform(self.delay, self.delay + max_drift) if max_drift > 0 else Constant(self.delay)
-
-    @property
     def commit_wait(self) -> Latency:
         """The time until a timestamp at the late end of the interval is certainly in the past: twice the uncertainty.
 
@@ -74,8 +68,7 @@ class TrueTime:
 class Spanner(MultiPaxos):
     """One Spanner group: Paxos with a leader that holds locks, and the commit wait of TrueTime.
 
-    A commit takes a round trip to the leader, plus the longer of the commit wait and the Paxos round, which overlap. A
-    read-write transaction (`read_write_latency`) first reads at the leader, under locks.
+    A commit takes a round trip to the leader, plus the longer of the commit wait and the Paxos round, which overlap.
 
     Reads: ``"strong"`` at the nearest replica, which asks the leader how far it must have caught up; ``"stale"`` at
     the nearest replica alone, at a timestamp that it has passed; ``"leader"`` at the leader, with its lease.
@@ -129,10 +122,6 @@ class Spanner(MultiPaxos):
     def prepare_latency(self) -> Latency:
         """Return the time of a participant's prepare record: a Paxos write alone, without a commit wait."""
         return super().round_latency()
-
-    def read_write_latency(self, client: str) -> Latency:
-        """Return the time of a transaction that reads at the leader and then commits."""
-        return self._leader_round_trip(client) + self._commit(client)
 
     def _read(self, client: str, read: str) -> Latency:
         round_trips = {
