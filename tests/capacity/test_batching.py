@@ -113,7 +113,6 @@ def test_best_linger_is_the_longest_that_meets_the_target(promise):
     assert choice.best.time_within(0.99) == pytest.approx(promise, rel=5e-3)
     assert replace(batches, linger=1.01 * choice.best.linger).time_within(0.99) > promise
     assert says(choice.title, snapshot("is met at a utilisation of"))
-    assert choice.plot().get_xlabel() == "linger (ms)"
 
 
 @pytest.mark.slow

@@ -213,7 +213,7 @@ def test_results_are_identical_on_any_executor():
     assert not np.array_equal(alone.loads[0], alone.loads[1])
 
 
-def test_results_have_a_title_table_and_plot():
+def test_results_have_a_title_and_a_table():
     stay = quiet("choices", 10, 100, d=3, seeds=5)
     assert stay.title.startswith("3 choices: 100 jobs over 10 nodes, 5 runs: peak-to-mean 1.")
     frame = stay.to_frame().set_index("measure")
@@ -221,13 +221,11 @@ def test_results_have_a_title_table_and_plot():
     assert (frame["value_low"] <= frame["value_high"]).all()
     assert stay.tail[0] == 1
     assert stay.tail.sum() == pytest.approx(11)
-    assert stay.plot().get_yscale() == "log"
     leave = quiet_queue("least_loaded", 10, 0.5, 5000, seeds=5)
     assert leave.title.startswith("least loaded: 10 nodes at utilisation 0.5, 5 runs: mean response 1.0")
     table = leave.to_frame()
     assert table.loc[1, "share_of_nodes"] == pytest.approx(0.5, abs=0.05)
     assert (table["share_low"] <= table["share_high"]).all()
-    assert leave.plot().get_xlabel() == "jobs"
     assert np.isnan(quiet("random", 3, 10, seeds=1).to_frame()["standard_error"]).all()
 
 

@@ -39,7 +39,6 @@ def test_reasons_name_what_costs_more():
         "1,310.00 more for spare",
         "infeasible: at most 11k/s",
     ]
-    assert choice.plot().get_xlabel() == "cost"
 
 
 def test_no_machine_is_enough():

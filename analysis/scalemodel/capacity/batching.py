@@ -33,7 +33,7 @@ lazy from matplotlib.axes import Axes
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.special import bisected
-from ..display import Shown, axes, format_count, format_share, format_time
+from ..display import Shown, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency import Constant, Exponential, Latency, Mixture
 from .batch_delay import BatchDelay
@@ -239,18 +239,6 @@ class LingerChoice(Shown):
         times = np.array([batching.time_within(self.p) for batching in self.tried])
         columns = {f"p{100 * self.p:g}_ms": 1e3 * times, "kept": times <= self.promise}
         return frame.drop(columns="p99_ms").assign(**columns)
-
-    def plot(self, ax: Axes | None = None) -> Axes:
-        """Plot the percentile against the linger time, with the target as a line."""
-        ax = axes(ax)
-        rows = self.to_frame()
-        column = f"p{100 * self.p:g}_ms"
-        ax.plot(rows["linger_ms"], rows[column])
-        ax.plot(1e3 * self.best.linger, 1e3 * self.best.time_within(self.p), "o", color="black")
-        ax.axhline(1e3 * self.promise, color="black", linewidth=1, linestyle="--")
-        ax.set(xlabel="linger (ms)", ylabel=column.replace("_ms", " (ms)"), title=self.title)
-        ax.set(xlim=(0, None), ylim=(0, None))
-        return ax
 
 
 def best_linger(batching: Batching, promise: float, p: float = 0.99) -> LingerChoice:

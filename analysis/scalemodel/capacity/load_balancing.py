@@ -8,11 +8,10 @@ from typing import Any, Literal, get_args
 import numpy as np
 from numpy.typing import NDArray
 lazy import pandas as pd
-lazy from matplotlib.axes import Axes
 
 from .._base.arrays import Floats, Ints, Words
 from .._base.check import one_of, share, whole
-from ..display import Shown, axes, band
+from ..display import Shown, band
 from ..streams import random_keys
 from ..sweep import sweep
 from ..topology import Nodes, Topology, as_topology
@@ -94,19 +93,6 @@ class Dispatch(Shown):
         columns = ["policy", "measure", "mean", "standard_error", "median", "value_low", "value_high"]
         return pd.DataFrame(rows, columns=columns)
 
-    def plot(self, ax: Axes | None = None) -> Axes:
-        """Plot the share of nodes that have at least each number of jobs."""
-        ax = axes(ax)
-        ax.step(np.arange(len(self.tail)), self.tail, where="post", label=self.policy)
-        ax.set(
-            xlabel="jobs",
-            ylabel="share of nodes with at least this many jobs",
-            yscale="log",
-            title=f"{self.jobs:,} jobs",
-        )
-        ax.legend()
-        return ax
-
 
 @dataclass(frozen=True, eq=False)
 class DispatchQueue(Shown):
@@ -166,17 +152,6 @@ class DispatchQueue(Shown):
         mean = self.tail[:row_count]
         bounds = {"share_low": np.maximum(mean - 2 * error, 0), "share_high": np.minimum(mean + 2 * error, 1)}
         return pd.DataFrame({"policy": self.policy, "jobs": np.arange(row_count), "share_of_nodes": mean} | bounds)
-
-    def plot(self, ax: Axes | None = None) -> Axes:
-        """Plot the share of nodes that have at least each number of jobs."""
-        ax = axes(ax)
-        frame = self.to_frame()
-        (line,) = ax.plot(frame["jobs"], frame["share_of_nodes"], label=self.policy)
-        ax.fill_between(frame["jobs"], frame["share_low"], frame["share_high"], alpha=0.2, color=line.get_color())
-        title = f"utilisation {self.utilisation:g}"
-        ax.set(xlabel="jobs", ylabel="share of nodes with at least this many jobs", yscale="log", title=title)
-        ax.legend()
-        return ax
 
 
 def dispatch(

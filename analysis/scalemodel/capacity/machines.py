@@ -5,10 +5,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 lazy import pandas as pd
-lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
-from ..display import Shown, axes, format_count, plot_text
+from ..display import Shown, format_count
 from ..errors import InputError, InputTypeError
 from .scalability import USL
 
@@ -99,22 +98,6 @@ class MachineChoice(Shown):
             }
             for offer in self.offers
         )
-
-    def plot(self, ax: Axes | None = None) -> Axes:
-        """Plot the cost breakdown of each machine type."""
-        ax = axes(ax)
-        feasible_offers = [offer for offer in self.offers if offer.nodes < math.inf]
-        bar_labels = [plot_text(f"{offer.nodes:,.0f} × {offer.machine}") for offer in feasible_offers]
-        bar_starts = [0.0] * len(feasible_offers)
-        for purpose in _PURPOSES:
-            costs = [getattr(offer, purpose) for offer in feasible_offers]
-            ax.barh(bar_labels, costs, left=bar_starts, label=purpose)
-            bar_starts = [a + b for a, b in zip(bar_starts, costs, strict=True)]
-        ax.invert_yaxis()
-        ax.set(xlabel="cost", title=plot_text(self.title))
-        if feasible_offers:
-            ax.legend()
-        return ax
 
 
 def cheapest_machines(
