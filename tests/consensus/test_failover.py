@@ -127,7 +127,6 @@ def test_leader_failures_that_fit_the_error_budget():
     assert tighter.used == pytest.approx(2 * budget.used)
     assert "4.00 nines" in str(budget)
     assert budget.to_frame().losses_that_fit[0] == budget.losses_that_fit
-    assert budget.plot().get_xlabel() == snapshot("leader failures per year")
     assert failover_budget(10.0, 1e-4, 0.0).chance_to_miss == 0
 
 

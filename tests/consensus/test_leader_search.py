@@ -2,7 +2,6 @@
 
 import math
 
-import matplotlib as mpl
 import numpy as np
 import pytest
 from deployments import AWS, range_names
@@ -80,7 +79,6 @@ def test_local_search_finds_the_best_of_many(monkeypatch):
     assert "local search" in found.title
     again = place_replicas(AWS, 4, reads="nearest", read_share=0.5)
     assert again.to_frame().equals(found.to_frame())
-    assert isinstance(found.plot(), mpl.axes.Axes)
 
 
 def test_two_replicas_in_one_location_are_a_local_round_trip_apart():

@@ -1,6 +1,5 @@
 """Commit latencies that others have measured or printed."""
 
-import matplotlib as mpl
 import numpy as np
 import pandas as pd
 import pytest
@@ -119,7 +118,6 @@ def test_spanners_table_of_two_phase_commit():
     for n in (2, 10, 100):
         model = TwoPhaseCommit([group] * n, per_participant=fit.per_participant)
         assert model.commit_latency("a").mean() == pytest.approx((known + 9) * ms + n * fit.per_participant, rel=1e-9)
-    assert isinstance(fit.plot(), mpl.axes.Axes)
 
 
 def test_aurora():

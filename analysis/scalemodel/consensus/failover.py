@@ -2,11 +2,8 @@
 
 import math
 from dataclasses import dataclass
-from typing import Any
 
-import numpy as np
 lazy import pandas as pd
-lazy from matplotlib.axes import Axes
 
 from .. import display, units
 from .._base import check as _check
@@ -58,10 +55,7 @@ class FailoverBudget(Shown):
     @property
     def chance_to_miss(self) -> float:
         """The probability that a period's failovers take longer than its budget."""
-        return float(self._chance_to_miss(self.losses_per_year))
-
-    def _chance_to_miss(self, losses_per_year: Any) -> Any:
-        return overrun_probability(self.downtime, losses_per_year * self.period / units.years, self.budget)
+        return float(overrun_probability(self.downtime, self.losses_per_year * self.period / units.years, self.budget))
 
     @property
     def title(self) -> str:
@@ -85,18 +79,6 @@ class FailoverBudget(Shown):
             "chance_to_miss": self.chance_to_miss,
         }
         return pd.DataFrame([row])
-
-    def plot(self, ax: Axes | None = None, label: str | None = None) -> Axes:
-        """Plot the probability of missing the SLO against the number of leader failures per year."""
-        axes = display.axes(ax)
-        losses = self.losses_that_fit * np.linspace(0.02, 2, 60)
-        axes.plot(losses, self._chance_to_miss(losses), label=label)
-        axes.set(xlabel="leader failures per year", ylabel="probability of missing the SLO", ylim=(0, 1.02))
-        if ax is None:
-            axes.set_title(f"Leader failures against an SLO of {format_nines(self.unavailability)}")
-        if label:
-            axes.legend()
-        return axes
 
 
 def failover_budget(

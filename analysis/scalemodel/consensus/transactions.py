@@ -7,12 +7,11 @@ from typing import ClassVar
 import numpy as np
 from numpy.typing import ArrayLike
 lazy import pandas as pd
-lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
 from .._base.labels import in_one_order
-from ..display import Shown, axes
+from ..display import Shown
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency, Mixture, Uniform
 from ..units import ms, us
@@ -277,21 +276,6 @@ class TwoPhaseFit(Shown):
                 "residual_in_deviations": self.residuals / self.errors,
             }
         )
-
-    def plot(self, ax: Axes | None = None) -> Axes:
-        """Draw the measured means with their deviations and the model."""
-        ax = axes(ax)
-        n = np.unique(np.geomspace(1, self.participants.max(), 200).round())
-        means = 1e3 * self.means
-        errors = 1e3 * self.errors
-        ax.errorbar(self.participants, means, errors, fmt="o", capsize=3, label="measured ± 1 standard deviation")
-        ax.plot(n, 1e3 * self.mean(n), label="model")
-        ax.set(xscale="log", xlabel="participants", ylabel="mean latency (ms)")
-        ax.set_xticks(self.participants, [str(count) for count in self.participants], minor=False)
-        ax.minorticks_off()
-        ax.set_ylim(bottom=0)
-        ax.legend()
-        return ax
 
 
 def fit_two_phase_commit(
