@@ -145,6 +145,5 @@ def test_error_budgets_can_be_displayed():
     budget = error_budget("99.95 %", spent=600)
     assert "46.3% spent" in budget.title
     assert budget.to_frame().budget_min.round(2).tolist()[2] == 21.6
-    assert budget.plot().get_xlabel() == "minutes"
     with pytest.raises(TypeError, match="composition"):
         composed_unavailability("web", {"web": 0.1})

@@ -25,7 +25,6 @@ def test_tuning_trades_detection_time_against_false_openings():
     assert tuning.undetected[0] < tuning.undetected[1] < 3 < tuning.undetected[2]
     assert tuning.best.size == 20
     assert tuning.to_frame().undetected[0] == tuning.undetected[1]
-    assert tuning.plot().get_xlabel() == "false openings"
 
 
 def test_numbers_are_those_of_the_replay():

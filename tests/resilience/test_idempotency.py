@@ -50,10 +50,7 @@ def test_known_figures():
     assert call.executions == pytest.approx(1.0526307, abs=5e-8)
     assert 1 - call.unanswered == pytest.approx(0.99999914, abs=5e-9)
     assert call.to_frame().twice.is_monotonic_increasing
-    assert (
-        call.plot().get_title().replace("\n", " ")
-        == "With 5 retries, 5% of calls are duplicated and under 0.0001% are never executed"
-    )
+    assert call.title == "With 5 retries, 5% of calls are duplicated and under 0.0001% are never executed"
 
 
 def test_keys_outlive_the_last_retry():

@@ -7,11 +7,10 @@ from typing import Any
 
 import numpy as np
 lazy import pandas as pd
-lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
-from ..display import PALETTE, Shown, axes, format_time
+from ..display import Shown, format_time
 from ..errors import InputError, InputTypeError
 from ._kernels.breakers import CLOSED, OPEN
 from .breakers import Breaker, Resilience4j
@@ -90,27 +89,6 @@ class Tuning(Shown):
         outcomes = {"undetected": self.undetected, "false_openings": self.false_openings, "refused": self.refused}
         outcomes["wasted"] = self.wasted
         return settings[varying_settings].assign(**outcomes).iloc[self.ranks].reset_index(drop=True)
-
-    def plot(self, ax: Axes | None = None) -> Axes:
-        """Plot each breaker's detection time against its false openings."""
-        ax = axes(ax)
-        best_index = self.ranks[0]
-        ax.plot(self.false_openings, self.undetected, "o", color=PALETTE[6], label="tried")
-        ax.plot(
-            self.false_openings[best_index],
-            self.undetected[best_index],
-            "o",
-            color=PALETTE[2],
-            markersize=10,
-            label="best",
-        )
-        ax.set_xscale("symlog", linthresh=1)
-        ax.set_yscale("symlog", linthresh=0.1)
-        ax.xaxis.set_major_formatter("{x:g}")
-        ax.yaxis.set_major_formatter("{x:g}")
-        ax.set(xlabel="false openings", ylabel="time to detect an outage (s)", title=self.title)
-        ax.legend()
-        return ax
 
 
 def tune(

@@ -5,11 +5,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 lazy import pandas as pd
-lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
 from .._base.special import bisected
-from ..display import Shown, axes, format_share
+from ..display import Shown, format_share
 from ..errors import InputError
 from ..latency.base import Latency
 from ..latency.data import LatencyLike, latency_of
@@ -46,15 +45,6 @@ class LearnedHedge(HedgesByDelay):
     def to_frame(self) -> pd.DataFrame:
         """Return a row per update."""
         return super().to_frame().rename_axis("update").reset_index()
-
-    def plot(self, ax: Axes | None = None) -> Axes:
-        """Plot the delay after each update."""
-        ax = axes(ax)
-        ax.plot(1e3 * self.delays, marker="o", markersize=3)
-        ax.set_xlabel("update")
-        ax.set_ylabel("hedging delay (ms)")
-        ax.set_title(self.title)
-        return ax
 
 
 def learned_hedge(

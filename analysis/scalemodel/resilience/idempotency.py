@@ -4,10 +4,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 lazy import pandas as pd
-lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
-from ..display import Shown, axes, format_share
+from ..display import Shown, format_share
 
 
 @dataclass(frozen=True)
@@ -90,17 +89,6 @@ class Delivery(Shown):
         calls = [replace(self, retries=retries) for retries in range(min_retries, self.retries + 1)]
         column_names = ("retries", "twice", "never", "unanswered", "attempts")
         return pd.DataFrame({name: getattr(call, name) for name in column_names} for call in calls)
-
-    def plot(self, ax: Axes | None = None) -> Axes:
-        """Plot the probabilities of duplicated and lost calls against the number of retries."""
-        ax = axes(ax)
-        table = self.to_frame()
-        for name, label in (("twice", "duplicated"), ("never", "never executed"), ("unanswered", "no response")):
-            probabilities = table[name].where(table[name] > 0)
-            ax.plot(table.retries, probabilities, marker="o", markersize=3, label=label)
-        ax.set(xlabel="retries", ylabel="probability", yscale="log", title=self.title)
-        ax.legend()
-        return ax
 
 
 def key_lifetime(timeout: float, waits: Sequence[float], travel: float = 0.0) -> float:
