@@ -396,9 +396,6 @@ def test_load_against_a_fine_grid(load):
     assert load.peak() == pytest.approx(rates.max(), rel=1e-4)
     assert load.peak() >= rates.max() * (1 - 1e-7)
     assert load.peak_to_mean == pytest.approx(load.peak() / load.mean(), rel=1e-15, abs=0)
-    for p in (0.013, 0.333, 0.77, 0.99):
-        low, high = np.quantile(rates, [p - 2e-4, p + 2e-4])
-        assert low * (1 - 1e-9) <= load.quantile(p) <= high * (1 + 1e-9)
 
 
 @pytest.mark.parametrize("load", LOADS, ids=repr)
@@ -437,10 +434,10 @@ def test_diurnal_closed_forms():
     assert DIURNAL.peak() == pytest.approx(1600)
     assert DIURNAL.rate(20 * hours) == pytest.approx(1600)
     assert DIURNAL.rate([8 * hours, 32 * hours]) == pytest.approx([400, 400])
-    assert DIURNAL.quantile([0, 0.5, 1]) == pytest.approx([400, 1000, 1600])
+    assert DIURNAL.rate([8 * hours, 14 * hours, 20 * hours]) == pytest.approx([400, 1000, 1600])
     area, _ = integrate.quad(DIURNAL.rate, 3 * hours, 11 * hours)
     assert DIURNAL.requests(3 * hours, 11 * hours) == pytest.approx(area, rel=1e-9)
-    assert DiurnalLoad(5, 2).quantile(0) == 0
+    assert DiurnalLoad(5, 2).rate(2 * hours) == pytest.approx(0)
     again = eval(repr(DIURNAL))
     assert again == DIURNAL
     assert hash(again) == hash(DIURNAL)
@@ -487,7 +484,6 @@ def test_two_waves_add_to_one_wave():
 def test_spike_with_a_known_mean():
     load = SpikeLoad(100, at=6 * hours, duration=6 * hours, factor=3)
     assert load.mean() == pytest.approx(150)
-    assert load.quantile([0.75, 0.7501]).tolist() == [100, 300]
     assert load.rate([6 * hours - 1e-6, 6 * hours, 12 * hours]).tolist() == [100, 300, 100]
     rising = DiurnalLoad(100, 2, peak_at=18 * hours)
     before_peak = SpikeLoad(rising, at=10 * hours, duration=2 * hours, factor=9)
@@ -498,7 +494,6 @@ def test_empirical_load():
     assert STEPS.period == 60
     assert 60 * STEPS.mean() == pytest.approx(10 * 5 + 30 * 100 + 10 * 0 + 10 * 20, rel=1e-15, abs=0)
     assert STEPS.rate([0, 9.9, 10, 45, 59, 60, -1]).tolist() == [5, 5, 100, 0, 20, 5, 20]
-    assert STEPS.quantile([0.1, 0.25, 0.4, 0.5, 0.51]).tolist() == [0, 5, 20, 20, 100]
     linear = EmpiricalLoad([0, 10, 40, 50], [5, 100, 0, 20], between="linear")
     assert linear.rate([5, 25, 55]) == pytest.approx([52.5, 50, 12.5], rel=1e-15, abs=0)
     assert 60 * linear.mean() == pytest.approx(10 * 52.5 + 30 * 50 + 10 * 10 + 10 * 12.5, rel=1e-15, abs=0)
@@ -518,7 +513,6 @@ def test_recorded_load():
     assert load.requests(0, load.period) == pytest.approx(3_461_562)
     assert load.peak() * minutes == pytest.approx(405)
     assert load.requests(3 * days, 4 * days) == pytest.approx(counts.iloc[3 * 1440 : 4 * 1440].sum())
-    assert load.quantile(0.99) * minutes == pytest.approx(np.quantile(counts, 0.99, method="higher"))
 
 
 @pytest.mark.slow(after=3)
@@ -679,7 +673,6 @@ NAN, INF = math.nan, math.inf
         (lambda: EmpiricalLoad([0, 1], [1, 1], between="cubic"), r"between must .*got 'cubic'"),
         (lambda: ConstantLoad(1).rate(NAN), "t must be a finite number of seconds"),
         (lambda: ConstantLoad(1).requests(5, 1), r"stop must .*got 1"),
-        (lambda: ConstantLoad(1).quantile(-0.1), r"p must .*got -0.1"),
         (lambda: ConstantLoad(1).arrivals(-1), r"duration must .*got -1"),
         (lambda: Workload(NAN), r"rate must .*got nan"),
         (lambda: Workload(-5), r"rate must .*got -5"),

@@ -20,7 +20,7 @@ MAX_ARRIVALS = 1e9
 MAX_LOG_GROWTH = 300
 """Logarithm of the largest supported growth factor."""
 
-_CELLS_PER_PERIOD = 2**16  # cells per period, for quantiles and peaks without a closed form
+_CELLS_PER_PERIOD = 2**16  # cells per period, for peaks without a closed form
 
 
 class Load(ABC):
@@ -76,7 +76,7 @@ class Load(ABC):
 
     def peak(self) -> float:
         """Peak requests per second. Exact, except for sums of curved loads, where the relative error is below 1e-7."""
-        edges, _ = self._cells(0.0, self.period or 1.0)  # a constant load can be sampled over any interval
+        edges = self._cell_edges(0.0, self.period or 1.0)  # a constant load can be sampled over any interval
         just_before_edges = np.nextafter(edges[1:], -math.inf)  # a rate may jump at an edge: look at both of its sides
         return float(max(self._rate(edges[:-1]).max(), self._rate(just_before_edges).max()))
 
@@ -86,28 +86,13 @@ class Load(ABC):
         mean = self.mean()
         return self.peak() / mean if mean else 1.0
 
-    def quantile(self, p: ArrayLike) -> Floats:
-        """The request rate that is not exceeded for a fraction `p` of the time.
-
-        Exact for constant, diurnal and step loads. Other loads are evaluated at 65,536 or more points per period.
-        """
-        return self._quantile(_check.shares(p, "p"))[()]
-
-    def _quantile(self, p: Floats) -> Floats:
-        edges, widths = self._cells(0.0, self.period or 1.0)
-        rates = self._rate(edges[:-1] + widths / 2)
-        order = np.argsort(rates, kind="stable")
-        cumulative_time = np.cumsum(widths[order])
-        return rates[order][np.searchsorted(cumulative_time[:-1], p * cumulative_time[-1])]
-
-    def _cells(self, start: float, stop: float) -> tuple[Floats, Floats]:
-        """Divide an interval into cells that contain no break, and return their edges and widths."""
+    def _cell_edges(self, start: float, stop: float) -> Floats:
+        """Divide an interval into cells that contain no break, and return their edges."""
         breaks = self.breaks(start, stop)
         pieces = len(breaks) - 1
         # halving whole seconds leaves no rounding error
         cells_per_piece = 2 ** max(2, math.ceil(math.log2(_CELLS_PER_PERIOD / pieces)))
-        edges = np.interp(np.arange(pieces * cells_per_piece + 1) / cells_per_piece, np.arange(pieces + 1), breaks)
-        return edges, np.diff(edges)
+        return np.interp(np.arange(pieces * cells_per_piece + 1) / cells_per_piece, np.arange(pieces + 1), breaks)
 
     def arrivals(self, duration: float, seed: int = 0, start: float = 0.0) -> Floats:
         """Generate request arrival times from a Poisson process whose rate is this load.
@@ -221,9 +206,6 @@ class ConstantLoad(Load):
         """Peak requests per second."""
         return self.value
 
-    def _quantile(self, p: Floats) -> Floats:
-        return np.full(p.shape, self.value)
-
 
 @dataclass(frozen=True)
 class SumLoad(Load):
@@ -304,9 +286,6 @@ class ScaledLoad(Load):
     def peak(self) -> float:
         """Peak requests per second."""
         return self.factor * self.base.peak()
-
-    def _quantile(self, p: Floats) -> Floats:
-        return self.factor * self.base._quantile(p)
 
 
 def moment(value: Any, name: str) -> float:

@@ -71,12 +71,9 @@ class DiurnalLoad(Load):
         """Requests per second at the quietest moment."""
         return self._mean * max(2 - self._peak_to_mean, 0.0)
 
-    def _rate_at_height(self, height: Floats) -> Floats:
-        """Return the rate at a given height of a sinusoid that ranges from 0 to 1."""
-        return self._lowest_rate + (self.peak() - self._lowest_rate) * height**self._power
-
     def _rate(self, t: Floats) -> Floats:
-        return self._rate_at_height(np.cos(np.pi * (t - self.peak_at) / self.period) ** 2)
+        height = np.cos(np.pi * (t - self.peak_at) / self.period) ** 2  # a sinusoid from 0 to 1
+        return self._lowest_rate + (self.peak() - self._lowest_rate) * height**self._power
 
     def _requests_until(self, t: float) -> float:
         return self._lowest_rate * t + (self._mean - self._lowest_rate) * self.period * (
@@ -100,9 +97,6 @@ class DiurnalLoad(Load):
     def peak(self) -> float:
         """Peak requests per second."""
         return self._mean * self._peak_to_mean
-
-    def _quantile(self, p: Floats) -> Floats:
-        return self._rate_at_height(np.sin(np.pi * p / 2) ** 2)
 
 
 def _sinusoid_exponent(peak_to_mean: float) -> float:
@@ -148,8 +142,8 @@ class SpikeLoad(Load):
     --------
     >>> from scalemodel.units import hours
     >>> sale = SpikeLoad(base=100.0, at=12 * hours, duration=1 * hours, factor=10.0)
-    >>> sale.peak(), sale.mean(), sale.quantile(0.95)
-    (1000.0, 137.5, np.float64(100.0))
+    >>> sale.peak(), sale.mean()
+    (1000.0, 137.5)
     """
 
     base: Load | float
