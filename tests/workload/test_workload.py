@@ -373,7 +373,6 @@ LOADS = [
     ConstantLoad(40),
     DIURNAL,
     STEPS,
-    EmpiricalLoad([0, 10, 40, 50], [5, 100, 0, 20], between="linear"),
     SpikeLoad(200, at=1 * hours, duration=10 * minutes, factor=5),
     SpikeLoad(DIURNAL, at=19 * hours, duration=1.5 * hours, factor=3),
     SpikeLoad(DIURNAL, at=22 * hours, duration=2 * hours, factor=0.1, period=7 * days),
@@ -494,9 +493,6 @@ def test_empirical_load():
     assert STEPS.period == 60
     assert 60 * STEPS.mean() == pytest.approx(10 * 5 + 30 * 100 + 10 * 0 + 10 * 20, rel=1e-15, abs=0)
     assert STEPS.rate([0, 9.9, 10, 45, 59, 60, -1]).tolist() == [5, 5, 100, 0, 20, 5, 20]
-    linear = EmpiricalLoad([0, 10, 40, 50], [5, 100, 0, 20], between="linear")
-    assert linear.rate([5, 25, 55]) == pytest.approx([52.5, 50, 12.5], rel=1e-15, abs=0)
-    assert 60 * linear.mean() == pytest.approx(10 * 52.5 + 30 * 50 + 10 * 10 + 10 * 12.5, rel=1e-15, abs=0)
     dates = pd.date_range("2014-04-10 00:04", periods=3, freq="5min")
     for moments in (dates.to_numpy(), pd.Series(dates.tz_localize("Asia/Tokyo")), dates - dates[0]):
         dated = EmpiricalLoad(moments, [1, 2, 6])
@@ -670,7 +666,6 @@ NAN, INF = math.nan, math.inf
             "times must be finite and strictly increasing; sort them, and remove missing and duplicate values",
         ),
         (lambda: EmpiricalLoad([0, 1], [1, NAN]), r"rates must .*got nan"),
-        (lambda: EmpiricalLoad([0, 1], [1, 1], between="cubic"), r"between must .*got 'cubic'"),
         (lambda: ConstantLoad(1).rate(NAN), "t must be a finite number of seconds"),
         (lambda: ConstantLoad(1).requests(5, 1), r"stop must .*got 1"),
         (lambda: ConstantLoad(1).arrivals(-1), r"duration must .*got -1"),

@@ -2,7 +2,6 @@
 
 import math
 from dataclasses import dataclass, field
-from typing import Literal
 
 import numpy as np
 from numpy.typing import NDArray
@@ -194,7 +193,7 @@ class EmpiricalLoad(Load):
     """A measured request rate that repeats periodically.
 
     Time is measured from the first sample. The last rate lasts as long as the one before it, and then the load repeats.
-    A rate also continues across gaps in the recording, so fill gaps first, for example with pandas' ``asfreq``.
+    A rate holds until the next sample, also across gaps, so fill gaps first, for example with pandas' ``asfreq``.
 
     Parameters
     ----------
@@ -202,8 +201,6 @@ class EmpiricalLoad(Load):
         At least two times, as seconds or dates in ascending order. Stored as seconds since the first.
     rates : array of float, shape (n,)
         Requests per second, zero or more.
-    between : "step" or "linear"
-        Whether the rate is constant between samples, or interpolated linearly.
 
     Examples
     --------
@@ -214,7 +211,6 @@ class EmpiricalLoad(Load):
 
     times: NDArray = field(repr=False)
     rates: NDArray = field(repr=False)
-    between: Literal["step", "linear"] = "step"
     period: float = field(init=False)
 
     def __post_init__(self) -> None:
@@ -231,14 +227,11 @@ class EmpiricalLoad(Load):
             raise InputError(
                 "times must be finite and strictly increasing; sort them, and remove missing and duplicate values"
             )
-        _check.one_of(self.between, "between", ("step", "linear"))
         times -= times[0]
         period = float(2 * times[-1] - times[-2])
         vars(self).update(times=_check.read_only(times), rates=_check.read_only(rates), period=period)
 
     def _rate(self, t: Floats) -> Floats:
-        if self.between == "linear":
-            return np.interp(t, self.times, self.rates, period=self.period)
         return self.rates[np.searchsorted(self.times, np.mod(t, self.period), side="right") - 1]
 
     def _requests_until(self, t: float) -> float:
