@@ -120,12 +120,9 @@ def test_cluster_matches_an_event_simulation(queue, timeout):
 
 def test_unreplicated_cluster_matches_independent_queues():
     """Each node gets Poisson arrivals of its own: M/M/1 at 0.4 and at 0.8."""
-    ours = simulate_cluster(
-        1.2, Station(Exponential(1.0)), [[0], [1]], {"read": Operation()}, shares=[1, 2], labels=["cold", "hot"]
-    )
+    ours = simulate_cluster(1.2, Station(Exponential(1.0)), [[0], [1]], {"read": Operation()}, shares=[1, 2])
     assert ours.utilisation == pytest.approx([0.4, 0.8], rel=0.01)
-    assert near(ours.parts["read, cold"].mean(), 1 / 0.6)
-    assert near(ours.parts["read, hot"].mean(), 1 / 0.2)
+    assert near(ours.mean(), 1 / 3 / 0.6 + 2 / 3 / 0.2)
 
 
 @pytest.mark.slow(after=1)
@@ -227,8 +224,8 @@ def test_result_has_a_title_table_and_plot():
         ),
         (lambda: store(shares=[9, 1]), r"node 0 would run at 1\.35 times its capacity: give at most 1\.11"),
         (
-            lambda: store(labels=range(40), holders=[[0]] * 40),
-            r"there must be 1 to 32 combinations of operation and label \(got 40\)",
+            lambda: simulate_cluster(1, Station(Constant(0.1)), [[0]], {str(i): Operation() for i in range(40)}),
+            r"there must be 1 to 32 operations \(got 40\)",
         ),
         (lambda: store(timeout=-1), r"timeout must be a positive number of seconds \(got -1\)"),
         (lambda: store([[10_000]], node=Station(Constant(1.0), 100_000)), "10001 nodes of 100000 servers"),

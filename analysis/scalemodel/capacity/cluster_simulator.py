@@ -11,7 +11,7 @@ from numpy.typing import ArrayLike
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
-from .._base.labels import has_labels, in_one_order, in_order_of, in_order_of_names
+from .._base.labels import in_one_order, in_order_of
 from ..display import format_count
 from ..errors import InputError
 from ..latency import Latency
@@ -26,7 +26,7 @@ from .stations import Station, initial_nodes
 MAX_NODES = 100_000
 
 MAX_PARTS = 32
-"""Maximum number of request groups that are reported separately; each takes 8 MiB."""
+"""Maximum number of operations, which are reported separately; each takes 8 MiB."""
 
 GUIDE_TABLE_SIZE = 4096
 """Size of the guide table that speeds up sampling the kind of a request."""
@@ -85,7 +85,6 @@ def simulate_cluster(
     duration: float | None = None,
     *,
     shares: ArrayLike | None = None,
-    labels: Sequence[str] | None = None,
     speeds: ArrayLike | None = None,
     network: Latency | Sequence[Latency] | None = None,
     cache: LatencyLike | None = None,
@@ -111,8 +110,6 @@ def simulate_cluster(
         The kinds of request, such as reads and writes.
     shares : array of float, shape (classes,), optional
         The relative popularity of each key class; equal by default.
-    labels : sequence of str, optional
-        A name for each class. Classes with the same name are reported together in the result's `parts`.
     speeds : array of float, shape (nodes,), optional
         The speed of each node relative to `node`; 1 by default.
     network : Latency or sequence of Latency, optional
@@ -145,17 +142,13 @@ def simulate_cluster(
     """
     cache = None if cache is None else latency_of(cache, "cache")
     source = Source.of(arrivals, duration)
-    holders, shares, labels = in_one_order(holders=holders, shares=shares, labels=labels).values()
-    if _check.is_column(labels) and not has_labels(labels) and not has_labels(holders):
-        shares = in_order_of_names(labels, shares, "shares")
+    holders, shares = in_one_order(holders=holders, shares=shares).values()
     network = in_order_of(speeds, network, "network")
     holder_table, node_speeds = _checked_holders_and_speeds(holders, speeds)
     weights = np.ones(len(holder_table)) if shares is None else _check.amounts(shares, "shares")
-    class_labels = [""] * len(holder_table) if labels is None else [str(label) for label in labels]
-    if not len(weights) == len(class_labels) == len(holder_table) or not weights.any():
+    if len(weights) != len(holder_table) or not weights.any():
         raise InputError(
-            f"each of the {len(holder_table)} key classes needs one share and one label, "
-            "and the shares must not all be 0"
+            f"each of the {len(holder_table)} key classes needs one share, and the shares must not all be 0"
         )
     network = latency_of(network, "network") if is_from_scipy(network) else network
     round_trips = [network] * len(node_speeds) if network is None or isinstance(network, Latency) else list(network)
@@ -171,17 +164,13 @@ def simulate_cluster(
         return table_indices.setdefault(latency, len(table_indices) - 1)
 
     kinds: list[_RequestKind] = []
-    group_index_by_name: dict[str, int] = {}
-    for name, operation in operations.items():
+    for group, (name, operation) in enumerate(operations.items()):
         sent_to, any_replica = operation.asked(name, holder_table.shape[1])
         service_table = table_index(operation.service or node.service)
         cache_table = table_index(cache)
         hit_ratios = np.broadcast_to(_check.shares(operation.hit_ratio, f"hit_ratio of {name}"), len(holder_table))
         lookup_table = cache_table if hit_ratios.any() else -1
         for i, (weight, hit_ratio) in enumerate(zip(operation.share * weights, hit_ratios, strict=True)):
-            group = group_index_by_name.setdefault(
-                f"{name}, {class_labels[i]}" if class_labels[i] else name, len(group_index_by_name)
-            )
             kinds.append(
                 _RequestKind(
                     share=weight * (1 - hit_ratio),
@@ -207,10 +196,8 @@ def simulate_cluster(
                         group=group,
                     )
                 )
-    if not kinds or len(group_index_by_name) > MAX_PARTS:
-        raise InputError(
-            f"there must be 1 to {MAX_PARTS} combinations of operation and label (got {len(group_index_by_name)})"
-        )
+    if not kinds or len(operations) > MAX_PARTS:
+        raise InputError(f"there must be 1 to {MAX_PARTS} operations (got {len(operations)})")
     requests = _kernel_requests(kinds, holder_table)
     idle_nodes = initial_nodes(
         [node] * len(node_speeds), node_speeds, np.array([table_index(trip) for trip in round_trips])
@@ -225,7 +212,7 @@ def simulate_cluster(
         tables=quantile_tables(tuple(latencies)),
         timeout=timeout,
         abandon=abandon,
-        groups=tuple(group_index_by_name),
+        groups=tuple(operations),
     )
     return simulated(run, f"{len(node_speeds)} nodes", seeds, executor, progress)
 
