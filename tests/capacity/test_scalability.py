@@ -10,6 +10,7 @@ import numpy as np
 import pytest
 from inline_snapshot import snapshot
 from reference import scalability as reference
+from scipy.optimize import curve_fit
 from scipy.stats import t as student
 
 from scalemodel.capacity.scalability import USL, fit_usl
@@ -39,11 +40,12 @@ def test_the_start_of_the_ray_tracer_is_fitted_as_published():
 
 
 def test_the_whole_ray_tracer_ends_at_amdahls_law():
-    fit, amdahl = fit_usl(*RAYTRACER), fit_usl(*RAYTRACER, law="amdahl")
-    assert fit.beta == 0 == amdahl.beta
+    fit = fit_usl(*RAYTRACER)
+    assert fit.beta == 0
     assert fit.peak_load == math.inf == fit.intervals["peak_load"][1]
     assert fit.peak_throughput == pytest.approx(fit.gamma / fit.alpha)
-    assert (fit.alpha, fit.gamma) == pytest.approx((amdahl.alpha, amdahl.gamma), rel=1e-9)
+    amdahl, _ = curve_fit(lambda n, alpha, gamma: gamma * n / (1 + alpha * (n - 1)), *RAYTRACER, p0=(0.05, 20))
+    assert (fit.alpha, fit.gamma) == pytest.approx(tuple(amdahl), rel=1e-5)
     assert fit.title == "No peak within the 64 nodes measured; beyond 7, each adds less than half as much as the first"
     low, high = fit.intervals["beta"]
     assert low == 0 < high < 0.001

@@ -3,7 +3,7 @@
 import math
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, Literal
+from typing import Any
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -219,9 +219,7 @@ class USLFit(USL):
         return self._add_labels(ax)
 
 
-def fit_usl(
-    load: ArrayLike, throughput: ArrayLike, law: Literal["usl", "amdahl"] = "usl", *, unit: str = "nodes"
-) -> USLFit:
+def fit_usl(load: ArrayLike, throughput: ArrayLike, *, unit: str = "nodes") -> USLFit:
     """Fit the universal scalability law to a load test, by least squares.
 
     If the measurements show no coordination cost, the fit reduces to Amdahl's law, with a beta of 0 and no peak.
@@ -233,8 +231,6 @@ def fit_usl(
         has parameters.
     throughput : array of float, shape (n,)
         Requests per second, measured at each load.
-    law : {"usl", "amdahl"}
-        ``"amdahl"`` fixes beta at 0.
     unit : str
         The unit of the load, for titles.
 
@@ -260,12 +256,11 @@ def fit_usl(
     n - p degrees of freedom: profile likelihood (Bates and Watts, "Nonlinear regression analysis and its applications",
     1988, chapter 6).
     """
-    _check.one_of(law, "law", ("usl", "amdahl"))
     n = _checked_loads(load)
     measured = _check.amounts(in_order_of(load, throughput, "throughput"), "throughput")
     if n.shape != measured.shape:
         raise InputError(f"each load needs one throughput (got shapes {n.shape} and {measured.shape})")
-    parameter_count = 3 if law == "usl" else 2
+    parameter_count = 3
     if len(n) <= parameter_count or len(np.unique(n)) < parameter_count:
         actual_text = f"got {len(n)} at {len(np.unique(n))}"
         requirement = f"at least {parameter_count + 1} measurements at {parameter_count} or more different loads"
@@ -278,7 +273,7 @@ def fit_usl(
                 f"{name} ranges from {values.min():g} to {values.max():g}: give measurements of one system, in one unit"
             )
     order = np.argsort(n, kind="stable")
-    least_squares = LeastSquares(n[order], measured[order], coordination=law == "usl")
+    least_squares = LeastSquares(n[order], measured[order])
     best_parameters = least_squares.best()
     degrees_of_freedom = len(n) - parameter_count
     max_squares = least_squares.sum_of_squares(best_parameters) * (

@@ -25,11 +25,10 @@ def usl_parameters(p: Floats) -> Floats:
 
 @dataclass(frozen=True, eq=False)
 class LeastSquares:
-    """The measurements, and whether coordination (p2) is part of the law."""
+    """The fit of the law to measurements."""
 
     loads: Floats
     measured: Floats
-    coordination: bool
 
     @cached_property
     def _terms(self) -> Floats:
@@ -39,7 +38,7 @@ class LeastSquares:
     @cached_property
     def _fits(self) -> dict[tuple[int, ...], Floats]:
         """The best parameters for each set of non-zero parameters."""
-        free_index_sets = [(0,), (0, 1), (0, 2), (0, 1, 2)] if self.coordination else [(0,), (0, 1)]
+        free_index_sets = [(0,), (0, 1), (0, 2), (0, 1, 2)]
         return {free_indices: self._fit(list(free_indices)) for free_indices in free_index_sets}
 
     def sum_of_squares(self, p: Floats) -> Floats:
