@@ -29,7 +29,6 @@ def test_each_year_has_the_fewest_nodes_that_are_enough():
 def test_a_workload_grows_from_its_peak():
     answer = full_at(Workload(DiurnalLoad(500, 2.2)), 20, 100, growth=0.3)
     assert answer.load == pytest.approx(1100)
-    assert "operations/s" in answer.plot().get_ylabel()
 
 
 def test_growth_given_as_a_percentage_warns():
@@ -42,7 +41,6 @@ def test_capacity_reached_today_or_never():
     assert full_at(1000, 10, 100, growth=0.2).full_in == 0
     steady = full_at(1000, 20, 100, growth=0)
     assert steady.title == "20 nodes are enough as long as the load does not grow"
-    assert steady.plot().get_title() == steady.title
 
 
 @pytest.mark.parametrize(

@@ -105,7 +105,6 @@ def test_shorter_timeouts_give_more_false_positives():
     assert rows.mistakes_per_year[:3].is_monotonic_decreasing
     assert list(rows.columns) == ["detector", "mean_ms", "p50_ms", "p99_ms", "mistakes_per_year"]
     assert "fixed timeout of 1.5 s" in str(watches[0])
-    assert watches[0].plot().get_xlabel()
 
 
 # --- budgets ----------------------------------------------------------------------------------------------------------

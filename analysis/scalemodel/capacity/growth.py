@@ -3,12 +3,10 @@
 import math
 from dataclasses import dataclass
 
-import numpy as np
 lazy import pandas as pd
-lazy from matplotlib.axes import Axes
 
 from .._base import check as _check
-from ..display import PALETTE, Shown, axes, format_count
+from ..display import Shown
 from ..units import years
 from ..workload import Load, Workload
 from ..workload.model import load_of
@@ -34,7 +32,7 @@ class Growth(Shown):
     growth : float
         The annual growth rate.
     horizon : int
-        Years that the table and the chart show.
+        Years that the table shows.
     """
 
     load: float
@@ -78,18 +76,6 @@ class Growth(Shown):
             needed = self.nodes_after(year)
             rows.append((year, self.load_after(year), needed, needed <= self.nodes))
         return pd.DataFrame(rows, columns=["years", "peak_load", "nodes", "enough"])
-
-    def plot(self, ax: Axes | None = None) -> Axes:
-        """Plot the peak load over the years, with the limit of the current nodes."""
-        ax = axes(ax)
-        time = np.linspace(0, self.horizon, 101)
-        ax.plot(time, [self.load_after(t) for t in time], label="peak load")
-        limit = self.nodes * self.per_node
-        ax.axhline(limit, color=PALETTE[3], linestyle="--", label=f"limit for {self.nodes:,} nodes")
-        ax.set(xlabel="years from now", ylabel="operations/s", ylim=(0, None), title=self.title.partition(";")[0])
-        ax.yaxis.set_major_formatter(lambda value, _: format_count(value))
-        ax.legend()
-        return ax
 
 
 def full_at(

@@ -10,9 +10,8 @@ from typing import Any, Literal
 import numpy as np
 lazy import pandas as pd
 lazy import scipy
-lazy from matplotlib.axes import Axes
 
-from .. import display, units
+from .. import units
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.same_time import SAME_TIME
@@ -51,16 +50,6 @@ class FailureDetector(Shown):
         """Return one row with the detection time in milliseconds and the false positives."""
         times = self.detection.summary((0.5, 0.99))
         return pd.DataFrame([{"detector": self.title} | times | {"mistakes_per_year": self.mistakes_per_year}])
-
-    def plot(self, ax: Axes | None = None, label: str | None = None) -> Axes:
-        """Draw the share of failures that are detected, over time."""
-        axes = display.axes(ax)
-        detection = self.detection
-        times = np.linspace(0.0, 1.05 * detection.quantile(0.999), 300)
-        axes.plot(times, detection.cdf(times), label=label or self.title)
-        axes.set(xlabel="time since the failure (s)", ylabel="share of failures detected", ylim=(0, 1.02))
-        axes.legend()
-        return axes
 
 
 @dataclass(frozen=True, init=False, eq=False, repr=False)
