@@ -122,7 +122,7 @@ def test_leader_failures_that_fit_the_error_budget():
     assert budget.chance_to_miss < 1e-6
     # a leader loss a day at etcd's default timers: 1.4e-5, as measured
     assert budget.downtime_per_year / years == pytest.approx(1.4e-5, rel=0.1)
-    tighter = failover_budget(down, 1e-4, 365, other=5e-5)
+    tighter = failover_budget(down, 5e-5, 365)
     assert tighter.used == pytest.approx(2 * budget.used)
     assert "4.00 nines" in str(budget)
     assert budget.to_frame().losses_that_fit[0] == budget.losses_that_fit
@@ -175,7 +175,6 @@ def test_tuning_picks_an_intermediate_timeout():
         (lambda: failover_budget(1.0, 99.99), "between 0 and 1"),
         (lambda: failover_budget(1.0, 0.9999), "for an availability of 99.99%, pass 0.0001"),
         (lambda: failover_budget(0.0, 1e-4), "above 0"),
-        (lambda: failover_budget(1.0, 1e-4, other=1e-3), "nothing is left"),
         (lambda: failover_budget(1.0, 1e-4, risk=0.0), r"the risk must be greater than 0 and less than 1 \(got 0.0\)"),
         (
             lambda: failover_budget(1.0, 1e-4, -1),

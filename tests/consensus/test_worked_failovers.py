@@ -139,7 +139,7 @@ def test_the_table_of_simulated_elections():
 
 
 def test_three_failovers_fit_into_ten_days():
-    row = failover_budget(20.0, 1e-4, 73.05, other=2e-5, period=10 * days).to_frame().iloc[0]
+    row = failover_budget(20.0, 8e-5, 73.05, period=10 * days).to_frame().iloc[0]
     expected = {"downtime_mean_ms": 20_000, "downtime_p99_ms": 20_000, "budget_s": 69.12, "period_days": 10}
     expected |= {"used": 40 / 69.12, "chance_to_miss": stats.poisson.sf(3, 2)}
     assert row[list(expected)].to_dict() == pytest.approx(expected)

@@ -22,7 +22,6 @@ class FailoverBudget(Shown):
 
     downtime: Latency
     unavailability: float
-    other: float
     losses_per_year: float
     period: float
     risk: float
@@ -30,7 +29,7 @@ class FailoverBudget(Shown):
     @property
     def budget(self) -> float:
         """Seconds per period that are left for failovers."""
-        return (self.unavailability - self.other) * self.period
+        return self.unavailability * self.period
 
     @property
     def downtime_per_year(self) -> float:
@@ -86,7 +85,6 @@ def failover_budget(
     unavailability: float,
     losses_per_year: float = 12.0,
     *,
-    other: float = 0.0,
     period: float = 30 * units.days,
     risk: float = 0.05,
 ) -> FailoverBudget:
@@ -97,11 +95,9 @@ def failover_budget(
     downtime : ElectionDowntime, Latency or float
         Seconds of downtime per leader failure.
     unavailability : float
-        The unavailability that the SLO allows, such as 1e-4 for 99.99%.
+        The unavailability that the SLO allows, such as 1e-4 for 99.99%, less what other causes use of it.
     losses_per_year : float
         Crashes, restarts, upgrades and moves of the leader.
-    other : float
-        The unavailability from other causes, which uses part of the budget.
     period : float
         The SLO period in seconds; one month by default.
     risk : float
@@ -119,18 +115,11 @@ def failover_budget(
         raise InputError(
             f"the allowed unavailability is {allowed_unavailability:g}: give a small fraction, such as 1e-4 for 99.99%"
         )
-    other = _check.share(other, "the unavailability from other causes")
-    if other >= allowed_unavailability:
-        raise InputError(
-            f"other causes use {other:g} of the allowed unavailability of {allowed_unavailability:g}, "
-            "so nothing is left for failovers"
-        )
     if not 0 < distribution.mean() < math.inf:
         raise InputError(f"the mean downtime must be finite and above 0 (got {distribution.mean()})")
     return FailoverBudget(
         downtime=distribution,
         unavailability=allowed_unavailability,
-        other=other,
         losses_per_year=_check.number(losses_per_year, "the number of leader failures per year"),
         period=_check.duration(period, "the period", may_be_zero=False),
         risk=_check.share(risk, "the risk", ends=False),
