@@ -262,7 +262,8 @@ def test_a_plan_names_the_ttls_that_it_cannot_apply_without_the_unit_of_its_time
     log = pd.DataFrame({"key": "a", "op": "get", "time": 46_095.37501 + np.arange(4) * 2.13733, "ttl": 0.1})
     for policy in ("lru", "fifo"):
         cluster = cluster_with(saved(log, tmp_path), {"objects": 1, "policy": policy})
-        assert (cluster_hits(cluster), "ignores its TTLs" in doubts_of(cluster)) == (0.75, True)
+        assert cluster_hits(cluster) == pytest.approx(0.75, rel=1e-12, abs=0)
+        assert "ignores its TTLs" in doubts_of(cluster)
 
 
 def test_a_plan_accepts_ttls_in_only_some_files(tmp_path):
