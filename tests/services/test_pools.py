@@ -4,13 +4,17 @@ import math
 import tomllib
 from dataclasses import replace
 
+import numpy as np
+import pandas as pd
 import pytest
 from inline_snapshot import snapshot
+from paths import DATA
 from verdicts import advised_change, note_texts
 from wording import says
 
 from scalemodel.latency import Exponential
-from scalemodel.plan import Plan, SystemPlan
+from scalemodel.measured import Measurement
+from scalemodel.plan import Plan, SystemPlan, fit_plan
 from scalemodel.services import Call, Part, Request, System, simulate
 from scalemodel.services.call_mix import with_mixed_latencies
 from scalemodel.services.components import FULL, ServerConnections
@@ -218,6 +222,14 @@ def test_a_store_at_half_of_a_lower_bound_slows_down_as_if_a_quarter_were_busy()
     assert SystemState(plan.system).pool("app") == pytest.approx(4 * (1 + 3 * 0.25 / 0.75) / 40, rel=0.01)
 
 
+@pytest.mark.parametrize(
+    "load", [{"rate": 7_000}, pytest.param({"users": 70_000, "think_time": "10 s"}, marks=pytest.mark.slow)]
+)
+def test_no_queue_builds_up_near_a_lower_bound(load):
+    plan = eight_cores(app=(load, 40)).replace(**{"stores.db.capacity_is_lower_bound": True})
+    assert SystemState(plan.system).pool("app") == pytest.approx(7 / 40, rel=0.03)
+
+
 def test_an_observed_latency_does_not_slow_down_again(tmp_path):
     def share(contention):
         path = tmp_path / f"{contention}.toml"
@@ -270,15 +282,50 @@ def test_another_load_adds_the_change_of_the_wait_to_an_observed_latency(tmp_pat
     assert state.pool("app") == pytest.approx(rate * (0.012 + wait_at(rate) - wait_at(800)) / 80, rel=0.01)
 
 
-@pytest.mark.slow
-def test_users_hold_the_connections_of_an_observed_store_until_the_response_at_most(tmp_path):
-    def seconds_held(rate):
-        plan = observed_store(tmp_path, app=({"users": 10 * rate, "think_time": "10 s"}, 80))
-        return SystemState(plan.system).pool("app") * 80 / rate
+def busy_store(p99):
+    """Return a store with one worker at most, whose queue would take 13 ms or more at the observed load."""
+    return OBSERVED_STORE.replace("80%", "95%").replace("39 ms", f"{p99} ms")
 
-    assert seconds_held(400) == pytest.approx(0.004 * (1 + 0.5 * 0.4 / 0.6), rel=0.03)
-    assert 0.9 * 0.012 < seconds_held(800) < 0.012
-    assert 0.012 + wait_at(900) - wait_at(800) < seconds_held(900) < 0.004 * (1 + 0.5 * 0.9 / 0.1)
+
+@pytest.mark.parametrize("p99", [10, 39])
+@pytest.mark.parametrize("pool", [16, 80])
+def test_an_observed_latency_outranks_a_queue_that_would_take_longer(tmp_path, p99, pool):
+    state = SystemState(observed_store(tmp_path, busy_store(p99), app=({"rate": 800}, pool)).system)
+    assert state.pool("app") == pytest.approx(800 * p99 / 3_250 / pool, rel=0.02)
+
+
+def test_the_wait_of_such_a_queue_still_grows_with_the_load(tmp_path):
+    """With a contention of 0.5, the observed latency is 10.5 times the idle one, and 25.5 times at 98%."""
+    rate = 800 * 98 / 95
+    state = SystemState(observed_store(tmp_path, busy_store(10), app=({"rate": rate}, 80)).system)
+    assert state.pool("app") == pytest.approx(rate * 0.010 / 3.25 * 25.5 / 10.5 / 80, rel=0.15)
+
+
+def many_users(rate):
+    return {"users": 200 * rate, "think_time": "200 s"}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("p99", "rate", "pool"), [(39, 400, 6), (39, 400, 80), (39, 800, 12), (39, 800, 80), (39, 900, 80), (5, 800, 4)]
+)
+def test_many_users_hold_the_connections_of_an_observed_store_as_long_as_a_rate(tmp_path, p99, rate, pool):
+    store = OBSERVED_STORE.replace("39 ms", f"{p99} ms")
+    users, open_load = (
+        SystemState(observed_store(tmp_path, store, app=(load, pool)).system)
+        for load in (many_users(rate), {"rate": rate})
+    )
+    assert users.pool("app") == pytest.approx(open_load.pool("app"), rel=0.05)
+    if pool == 80:  # no call waits for a connection, so the time for which it is held does not delay a response
+        assert users.response("app").quantile(0.99) == pytest.approx(open_load.response("app").quantile(0.99), rel=0.06)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("pooler", ["", "cluster.pooler = { nodes = 1, pool = 60 }"], ids=["direct", "pooler"])
+def test_users_get_no_more_calls_through_a_pool_than_the_observed_latency_allows(tmp_path, pooler):
+    state = SystemState(observed_store(tmp_path, OBSERVED_STORE + pooler, app=(many_users(450), 4)).system)
+    assert state.pool("app") == pytest.approx(1, abs=0.01)
+    assert state.requests["app"] == pytest.approx(4 / 0.012, rel=0.03)
 
 
 def test_a_connection_to_an_observed_store_is_held_at_least_for_the_work(tmp_path):
@@ -340,6 +387,24 @@ def test_a_connection_is_held_as_long_as_by_a_real_postgresql(pool, milliseconds
     """With the default contention, it would be held for 7.5 ms."""
     share = recorded_server(1_031, pool, 1_289, RECORDED_RATES[-1][1]).pool("app")
     assert (share > 1) if milliseconds is None else share * pool / 1.031 == pytest.approx(milliseconds, rel=0.1)
+
+
+@pytest.mark.parametrize("store", ["postgresql", "redis"])
+def test_a_fitted_contention_above_one_fills_a_pool_as_a_real_server_did(store):
+    """The steps reach 70% of the saturation. Their means are those of log-normal latencies with their percentiles."""
+    runs = pd.read_csv(DATA / "measured" / "latency" / f"latency_{store}.csv")
+    rates, p50s, p99s = runs.groupby("load")[["achieved_rate", "p50_ms", "p99_ms"]].median().to_numpy()[:4].T
+    sigmas = np.log(p99s / p50s) / 2.326
+    rng = np.random.default_rng(0)
+    steps = np.repeat(np.arange(4), (4 * rates).astype(int))
+    times = np.sort(4 * (steps + rng.random(len(steps))))
+    fitted = fit_plan(Measurement(rng.lognormal(np.log(p50s / 1e3)[steps], sigmas[steps]), times)).tables
+    assert fitted["latency"]["contention"] > 2
+    capacity = {key: fitted["cluster"][key] for key in ("capacity", "capacity_is_lower_bound")}
+    db = {"system": store, "nodes": 1, "latency": fitted["latency"]} | capacity
+    app = {"nodes": 1, "capacity": 50_000, "latency": "1 ms", "pool": 64}
+    busy = [64 * SystemState(plan_of(app, db, rate).system).pool("app") for rate in rates]
+    assert busy == pytest.approx(rates * p50s / 1e3 * np.exp(sigmas**2 / 2), rel=0.25)
 
 
 # ---- overloads

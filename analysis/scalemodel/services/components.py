@@ -217,6 +217,10 @@ class ClusterRules(Rules, Protocol):
         """Return the latency of a read and of a write without queueing."""
 
     @property
+    def has_lower_bound(self) -> bool:
+        """Whether the capacity is only a lower bound."""
+
+    @property
     def observed_utilisation(self) -> float:
         """The utilisation at which the `idle_latencies` were observed; 0 if they are those of an idle store."""
 

@@ -19,7 +19,7 @@ from .call_mix import CallFlow, flows_to, in_flight, mixed_latency, on_busiest_n
 from .components import FULL, ClusterRules, Level, Part, System
 from .fork_join import wait_beyond
 from .grid import Transform, discretize
-from .limited_waits import wait_behind_pools
+from .limited_waits import open_wait, wait_behind_pools
 from .queueing import WorkerQueue, balanced_queue, isolated_queue
 from .round_robin import round_robin_queue
 from .traffic import Arrivals, idle_times
@@ -67,16 +67,32 @@ class PoolLoad(NamedTuple):
         return max(math.ceil(times * self.node_share / sharing_pools - 1e-9), 1)
 
 
+class HeldWait(NamedTuple):
+    """How much of the wait in a store's queue adds to the time for which the calls of a pool hold a connection.
+
+    Attributes
+    ----------
+    observed : float
+        The mean seconds of that wait which an observed latency already includes.
+    share : float
+        The share of the wait that counts at any load. An observed latency shows that it is below 1 if the
+        queue alone would take longer at the observed load.
+    """
+
+    observed: float = 0.0
+    share: float = 1.0
+
+
 def pool_loads(
     system: System,
     arrivals: Mapping[str, Arrivals],
     nodes: Mapping[str, int],
     lost: tuple[Level, ...],
-    observed_waits: Mapping[PoolName, float] | None = None,
+    held_waits: Mapping[PoolName, HeldWait] | None = None,
 ) -> dict[PoolName, PoolLoad]:
     """Return the load of each pool and pooler that receives calls, if no call waited for a worker.
 
-    An observed latency includes such a wait, unless that is given in `observed_waits`.
+    An observed latency includes such a wait, unless that is given in `held_waits`.
     """
     loads: dict[PoolName, PoolLoad] = {}
     for store in system.parts.values() if system.has_pools else ():
@@ -88,7 +104,7 @@ def pool_loads(
         if store.server.pooler is not None:
             groups.append((store.name, store.server.pooler))
         for owner, pools in groups:
-            wait = (observed_waits or {}).get((owner, store.name), 0.0)
+            wait = (held_waits or {}).get((owner, store.name), HeldWait()).observed
             own_flows = [
                 _slowed(flow, store, arrivals[store.name], lost, wait)
                 for flow in flows
@@ -101,30 +117,43 @@ def pool_loads(
     return loads
 
 
-def _observed_wait(load: PoolLoad, loads: Mapping[PoolName, PoolLoad], store: Part, calls: Arrivals) -> float:
-    """Return the part of an observed latency for which the calls of a pool waited for a worker.
+def held_wait(
+    load: PoolLoad, loads: Mapping[PoolName, PoolLoad], store: Part, calls: Arrivals, lost: tuple[Level, ...]
+) -> HeldWait:
+    """Return how the wait for a worker counts for one of the `pool_loads`.
 
-    The rest of that latency limits the calls that can be ahead, so the wait is the root of an equation.
+    The rest of an observed latency limits the calls that can be ahead, so its wait is the root of an equation.
     """
     queue = calls.workers
-    utilisation = store.rules.observed_utilisation if isinstance(store.rules, ClusterRules) else 0.0
-    if not utilisation or queue is None or not load.rate:
-        return 0.0
+    if not isinstance(store.rules, ClusterRules) or queue is None or not load.rate:
+        return HeldWait()
+    if store.rules.has_lower_bound:  # the store has served that rate, so its queue does not fill there
+        return HeldWait(share=0.0)
+    utilisation = store.rules.observed_utilisation
+    if not 0 < utilisation < FULL:
+        return HeldWait()
     load_factor = utilisation * queue.nodes * queue.node_rate / calls.rate
+    reads, writes = load_factor * (calls.rate - calls.writes), load_factor * calls.writes
+    slowdowns = store.rules.slowdowns(reads, writes, lost, math.inf)
+    longest_wait = min(-slowdowns[flow.write] for flow in flows_to(store, calls, lost))
+    workers = queue.workers * (1 if queue._has_separate_queues else queue.nodes)
+    queue_wait = queue.workers / queue.node_rate * (1 + service_scv(queue)) / 2 * open_wait(workers, utilisation)
+    if longest_wait <= 0:  # without contention, the latency is that of an idle store
+        return HeldWait()
+    share = longest_wait / max(queue_wait, longest_wait)
 
     def excess(wait: float) -> float:
         rest = load._replace(busy=load.busy - load.rate * wait)
-        return _wait_for_worker(rest, loads, store, calls, queue.nodes, load_factor) - wait
+        return _wait_for_worker(rest, loads, store, calls, queue.nodes, share, load_factor) - wait
 
-    whole_latency = load.busy / load.rate
-    return whole_latency if excess(whole_latency) >= 0 else root(excess, 0.0, whole_latency, 1e-9, 1e-6)
+    return HeldWait(longest_wait if excess(longest_wait) >= 0 else root(excess, 0.0, longest_wait, 1e-9, 1e-6), share)
 
 
-def _slowed(flow: CallFlow, store: Part, calls: Arrivals, lost: tuple[Level, ...], observed_wait: float) -> CallFlow:
+def _slowed(flow: CallFlow, store: Part, calls: Arrivals, lost: tuple[Level, ...], wait: float) -> CallFlow:
     """Return some calls to a store with their latency at its load, without their wait for a worker."""
     if not isinstance(store.rules, ClusterRules):
         return flow
-    included_wait = 0.0 if flow.has_own_latency else observed_wait
+    included_wait = 0.0 if flow.has_own_latency else wait
     seconds = store.rules.slowdowns(calls.rate - calls.writes, calls.writes, lost, included_wait)[flow.write]
     if seconds < 0:
         return flow._replace(latency=flow.latency * (1 + seconds / flow.latency.mean()))
@@ -159,14 +188,16 @@ def loaded_pools(
 ) -> dict[PoolName, PoolLoad]:
     """Return the `pool_loads` with the waits for the workers of their stores."""
     loads = pool_loads(system, arrivals, nodes, lost)
-    observed_waits = {
-        name: _observed_wait(load, loads, system.parts[load.store], arrivals[load.store])
+    held_waits = {
+        name: held_wait(load, loads, system.parts[load.store], arrivals[load.store], lost)
         for name, load in loads.items()
     }
-    if any(observed_waits.values()):
-        loads = pool_loads(system, arrivals, nodes, lost, observed_waits)
+    if any(wait.observed for wait in held_waits.values()):
+        loads = pool_loads(system, arrivals, nodes, lost, held_waits)
     waits = {
-        name: _wait_for_worker(load, loads, system.parts[load.store], arrivals[load.store], nodes[load.store])
+        name: _wait_for_worker(
+            load, loads, system.parts[load.store], arrivals[load.store], nodes[load.store], held_waits[name].share
+        )
         for name, load in loads.items()
     }
     return {
@@ -181,11 +212,15 @@ def _wait_for_worker(
     store: Part,
     calls: Arrivals,
     nodes: int,
+    share: float,
     load_factor: float = 1.0,
 ) -> float:
-    """Return the mean seconds that the calls of a pool wait in their store. An overloaded store is judged by itself."""
+    """Return a share of the mean seconds that the calls of a pool wait in their store, unless that is overloaded.
+
+    Connections that are held for a share of the wait admit as long a queue as ``1 / share`` times as many would.
+    """
     queue = store if store.rules is None else calls.workers
-    if queue is None or not queue.latency.mean() or not load.rate:
+    if queue is None or not queue.latency.mean() or not load.rate or not share:
         return 0.0
     nodes = nodes if store.rules is None else queue.nodes
     if load_factor * calls.rate >= FULL * nodes * queue.node_rate:
@@ -193,18 +228,19 @@ def _wait_for_worker(
     groups = nodes if queue._has_separate_queues else 1
     work = queue.workers / queue.node_rate
     own_rate = load.rate / load.node_share
-    scale = own_rate / groups / load.rate  # from the pools of the busiest node to those of a group of workers
+    scale = own_rate / groups / load.rate / share  # from the pools of the busiest node to those of a group of workers
     others = [other for other in loads.values() if other.store == store.name != other.owner != load.owner]
     are_all_pooled = sum(rate for call, rate in calls.by_call.items() if call.caller) >= calls.rate * (1 - 1e-9)
-    return work * wait_behind_pools(
+    wait = wait_behind_pools(
         workers=queue.workers * nodes // groups,
         load=load_factor * own_rate / groups * work,
         connections=math.ceil(scale * load.pools.total - 1e-9),
-        away=load.busy / load.rate / work - 1,
+        away=load.busy / load.rate / work / share - 1,
         other_load=load_factor * max(calls.rate - own_rate, 0.0) / groups * work,
         other_connections=scale * sum(other.pools.total for other in others) if are_all_pooled else math.inf,
         variation=(1 + service_scv(queue)) / 2,
     )
+    return share * work * wait
 
 
 def added_wait(load: PoolLoad, wait: Transform, store_wait: Transform, width: float) -> Transform:

@@ -19,7 +19,7 @@ from .components import Call, ClusterRules, Part, Steps
 from .losses import busiest_share, call_copies
 from .network import original_name
 from .network_state import NetworkState
-from .pools import PoolName, pool_loads
+from .pools import HeldWait, PoolName, held_wait, pool_loads
 from .store_calls import as_workers, store_latency
 from .store_times import LATE_SHARES, time_map
 from .traffic import arrivals
@@ -67,6 +67,8 @@ class _Operation(NamedTuple):
     """Whether the operation stores an item in a cache."""
     is_tied: bool = False
     """Whether the caller is a connection or a reader of partitions, which belongs to one of the component's nodes."""
+    held_wait: HeldWait | None = None
+    """That of the tightest pool whose connection the call holds; None without a connection."""
 
 
 class _Pool(NamedTuple):
@@ -106,6 +108,7 @@ class SimulationTables:
         self.parts = dict(system.parts)
         self.connection_pools: dict[PoolName, str] = {}
         self._pools_per_process: dict[str, int] = {}
+        self._held_waits: dict[str, HeldWait] = {}
         self._pools_of_nodes = set[str]()
         self._add_connection_pools()
         if sum(pool.queues for pool in self.pools.values()) > MAX_NODES:
@@ -133,7 +136,7 @@ class SimulationTables:
             start = len(calls)
             for step in operation.calls:
                 queue = "" if operation.part else operation.queue
-                rows = [row for call in step for row in self._rows(call, queue, operation.part)]
+                rows = [row for call in step for row in self._rows(call, queue, operation)]
                 calls += [(*row, i == len(rows) - 1) for i, row in enumerate(rows)]
             self._spans.append((start, len(calls)))
         self._calls = np.array(calls, kernels.CALL)
@@ -175,6 +178,8 @@ class SimulationTables:
             if owner != store and self.pools[owner].queues == load.pools.processes:
                 self._pools_of_nodes.add(name)
             self._pools_per_process[name] = pools_per_process
+            calls = self.arrivals[store]
+            self._held_waits[name] = held_wait(load, loads, system.parts[store], calls, network.lost)
 
     def _add_delivery(self, queue: Part) -> Steps:
         """Add a component in which the messages of a queue wait for their delivery, and return the call to it."""
@@ -185,13 +190,15 @@ class SimulationTables:
         self.pools[name] = _Pool(1, _UNLIMITED_WORKERS, 0)
         return ((Call(name),),)
 
-    def _operation(self, call: Call, queue: str, node: int, caller: str) -> _Operation:
+    def _operation(self, call: Call, queue: str, node: int, caller: _Operation) -> _Operation:
         """Return the operation that a call starts: taking a connection of its pool or pooler, or the callee's own."""
         part = self.parts[call.to]
         inner_call = replace(call, share=1.0, times=1, every_node=False, caller="")
         pool = self.connection_pools.get((call.caller, call.to)) or self.connection_pools.get((call.to, call.to))
-        if pool and pool != caller:
-            return _Operation(pool, ((inner_call,),))
+        outer_wait = caller.held_wait if caller.part in self._held_waits else None
+        if pool and pool != caller.part:
+            wait = self._held_waits[pool]
+            return _Operation(pool, ((inner_call,),), held_wait=min(wait, outer_wait or wait))
         nodes = self.pools[call.to].queues
         readers = f"\0{call.to}"  # no component has such a name
         has_partitions = call.to in self._readers and self._readers[call.to].partitions
@@ -199,17 +206,18 @@ class SimulationTables:
             self.parts[readers] = Part(readers, routing="key")
             self.pools[readers] = _Pool(nodes * self.pools[call.to].threads, 1, 1)
             return _Operation(readers, ((inner_call,),), queue)
-        has_pool_per_node = self._pools_per_process.get(caller) == nodes and part._skew is None
+        has_pool_per_node = self._pools_per_process.get(caller.part) == nodes and part._skew is None
         return _Operation(
             part=call.to,
             calls=part.calls,
             queue=queue,
             node=node,
             call=replace(inner_call, to="", write=call.write and part.rules is not None),
-            is_tied=(has_pool_per_node and part.routing == "key") or caller == readers,
+            is_tied=(has_pool_per_node and part.routing == "key") or caller.part == readers,
+            held_wait=outer_wait,
         )
 
-    def _rows(self, call: Call, queue: str, caller: str) -> Iterator[tuple[float, int, int]]:
+    def _rows(self, call: Call, queue: str, caller: _Operation) -> Iterator[tuple[float, int, int]]:
         """Yield the share, operation and count of a call; one row per node for a call to every node."""
         share = 1.0 if queue else call.share
         for node in self._called_nodes(call):
@@ -306,7 +314,7 @@ class SimulationTables:
                 random_share = self._random_shares[store.name]
                 latency = store_latency(store, calls, self.network.lost, operation.call, random_share)
                 row["nodes"] *= latency is not None
-                holding_seconds = 0.0 if latency is None else self._holding_seconds(store, operation.call)
+                holding_seconds = 0.0 if latency is None else self._holding_seconds(store, operation)
                 if latency is not None and (workers := self._store_workers(store)) is not None:
                     if operation.call.latency is not None and operation.call.latency.mean():
                         workers = replace(workers, latency=operation.call.latency)
@@ -317,7 +325,8 @@ class SimulationTables:
                     time_maps.append((times.queue_times, times.response_times))
                     row["occupied"] = workers.occupied
                     latency = workers.latency
-                    if holding_seconds:
+                    if holding_seconds and operation.held_wait:
+                        row["held_wait"] = operation.held_wait.share
                         idle_latency = store_latency(store, calls, self.network.lost, operation.call, load_share=0.0)
                         idle_times = time_map(workers, 0.0, idle_latency or latency)
                         time_maps.append((idle_times.queue_times, idle_times.response_times))
@@ -329,15 +338,17 @@ class SimulationTables:
                 latencies.append(latency)
         return operations, latencies, np.array(time_maps, float).reshape(-1, 2, len(LATE_SHARES))
 
-    def _holding_seconds(self, store: Part, call: Call) -> float:
+    def _holding_seconds(self, store: Part, operation: _Operation) -> float:
         """Return the mean time for which a call holds a connection without a wait; 0 if that is its whole latency."""
-        if not isinstance(store.rules, ClusterRules) or all(name != store.name for _, name in self.connection_pools):
+        if not isinstance(store.rules, ClusterRules) or operation.held_wait is None:
             return 0.0
+        call = operation.call
         lost = self.network.lost
         calls = self.arrivals[store.name]
         share = self._random_shares[store.name]
         latency = call.latency or store.rules.idle_latencies(lost)[call.write]
-        slowdowns = store.rules.slowdowns(share * (calls.rate - calls.writes), share * calls.writes, lost)
+        wait = 0.0 if call.latency else operation.held_wait.observed
+        slowdowns = store.rules.slowdowns(share * (calls.rate - calls.writes), share * calls.writes, lost, wait)
         return latency.mean() + slowdowns[call.write] + store.rules.detours(call._region, lost)[call.write]
 
     def initial_state(self, seed: int, requests_per_pause: int, max_jobs: int = MAX_JOBS) -> kernels.System:

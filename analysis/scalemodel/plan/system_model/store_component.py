@@ -150,6 +150,11 @@ class StoreRules(ClusterRules):
         return _idle_latencies(self, lost)
 
     @property
+    def has_lower_bound(self) -> bool:
+        """Whether the capacity is only a lower bound."""
+        return self.design.node.has_lower_bound
+
+    @property
     def observed_utilisation(self) -> float:
         """The utilisation at which the latency was observed; 0 without such an observation."""
         return self.design.latency._observed_utilisation
@@ -168,7 +173,7 @@ class StoreRules(ClusterRules):
         utilisation = self.burst_utilisation(reads, writes, lost) if not _is_wiped_out(self, lost) else math.inf
         if utilisation >= FULL:  # an overloaded store is judged by itself
             return 0.0, 0.0
-        utilisation *= UTILISATION_AT_BOUND if self.design.node.has_lower_bound else 1.0
+        utilisation *= UTILISATION_AT_BOUND if self.has_lower_bound else 1.0
         growth = float(stretch(contention, utilisation)) - latency._observed_stretch
         if growth >= 0:
             return growth * latency.read.mean(), growth * (latency.write or latency.read).mean()

@@ -33,7 +33,7 @@ ARRIVE = 2**42
 """The event ``ARRIVE + job`` ends the round trip of a call to another region."""
 
 GIVE_BACK = 2**43
-"""The event ``GIVE_BACK + job`` frees the connections of a call before its response."""
+"""The event ``GIVE_BACK + job`` frees the connection that the job has taken over."""
 
 PART = _record(
     "timeout stall resume worked held since waited",
@@ -52,7 +52,7 @@ PART = _record(
 - expected: whether a timeout event is scheduled."""
 
 OPERATION = _record(
-    "hits handed passed_on hot occupied trip included_wait holding",
+    "hits handed passed_on hot occupied trip included_wait holding held_wait",
     "part work time_map think first_call end_call message fill first_node nodes partitions first_pooled in_turn tied "
     "is_pool",
 )
@@ -65,6 +65,7 @@ OPERATION = _record(
 - holding: a call holds its connection during its wait for a worker, and for this multiple of its own work, see
   `pools`. With a time map, the next map first turns that work into the response time of an idle store. With 0, the
   call holds the connection until its response.
+- held_wait: the share of the `included_wait` for which the call holds its connection.
 - is_pool: whether the operation takes a connection of a pool.
 - fill: the operation that starts after the response to a miss, and for which nobody waits; -1 for none.
 - trip: the round trip to the region of the component. A job makes it before it arrives.
@@ -88,14 +89,11 @@ NODE = _record("", "open held busy first last first_out last_out turn first_work
 """A node: open jobs, held threads and busy workers; the ends of the worker queue and of the thread queue. The first
 node of a round-robin load balancer counts its turns. `first_worker` is the node's position in `System.free_at`."""
 
-JOB = _record(
-    "came due accepted responds", "operation node caller root attempt call missing failed hit behind earlier later"
-)
+JOB = _record("came due accepted", "operation node caller root attempt call missing failed hit behind earlier later")
 """A job.
 
 - came, due, accepted: the times of the request's arrival, of the timeout, and of getting a thread (until then,
   of reaching the node).
-- responds: the time of a response that follows a `GIVE_BACK`.
 - root: the first operation of the request.
 - call, missing, failed: the next call, the outstanding responses, and whether one has failed.
 - hit: whether a cache has answered it without calls.
@@ -198,11 +196,23 @@ def done(part, now, seconds):
 
 @in_loop
 def responds(system, time, one, held_until):
-    """Add the response of a job, or first the end of the time for which it holds a connection."""
-    job = system[0].jobs[one]
-    is_later = system[0].operations[job.operation].holding > 0 and held_until < time < job.due
-    job.responds = time
-    happens(system, held_until if is_later else time, GIVE_BACK + one if is_later else one)
+    """Add the response of a job, and the end of the time for which it holds its connections.
+
+    That end may follow the response, so a job of its own takes over each connection. A timeout frees them by itself.
+    """
+    jobs, operations, clock = system[0].jobs, system[0].operations, system[0].clock[0]
+    happens(system, time, one)
+    job = jobs[one]
+    if operations[job.operation].holding == 0 or time >= job.due:
+        return
+    while job.caller >= 0 and operations[jobs[job.caller].operation].is_pool and jobs[job.caller].node >= 0:
+        job = jobs[job.caller]  # a pooler, and then a pool
+        holder = jobs[clock.unused]
+        happens(system, held_until, GIVE_BACK + clock.unused)
+        clock.unused = holder.behind
+        clock.room -= 1
+        holder.operation, holder.node, holder.accepted = job.operation, job.node, job.accepted
+        job.node = -1
 
 
 @in_loop
@@ -262,7 +272,8 @@ def book(system, now, one):
     included_wait = min(wait, operation.included_wait)
     response = mapped(system[0].time_maps, operation.time_map, included_wait + seconds) + wait - included_wait
     idle_response = mapped(system[0].time_maps, operation.time_map + 1, seconds) if operation.holding else 0.0
-    responds(system, now + response, one, now + wait + operation.holding * idle_response)
+    held_wait = wait - (1 - operation.held_wait) * included_wait
+    responds(system, now + response, one, now + held_wait + operation.holding * idle_response)
 
 
 @in_loop
@@ -504,10 +515,9 @@ def run(arrivals, kinds, until, room, tables):
             continue
         if event >= GIVE_BACK:
             job = jobs[event - GIVE_BACK]
-            happens(system, job.responds, event - GIVE_BACK)
-            while job.caller >= 0 and operations[jobs[job.caller].operation].is_pool:  # a pooler, and then a pool
-                job = jobs[job.caller]
-                leave(system, now, job)
+            leave(system, now, job)
+            job.behind, clock.unused = clock.unused, event - GIVE_BACK
+            clock.room += 1
             continue
         if event >= ARRIVE:
             arrive(system, now, event - ARRIVE)
