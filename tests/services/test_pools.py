@@ -328,6 +328,32 @@ def test_users_get_no_more_calls_through_a_pool_than_the_observed_latency_allows
     assert state.requests["app"] == pytest.approx(4 / 0.012, rel=0.03)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("cpu", "p99", "pool", "target"), [(95, 10, 8, 15), (80, 5, 2, 12), (95, 55, 24, 62)])
+def test_a_pool_with_room_keeps_the_observed_latency(tmp_path, cpu, p99, pool, target):
+    """The queue of the store's workers would take longer than was observed. Each pool is at most 62% full."""
+    store = OBSERVED_STORE.replace("80%", f"{cpu}%").replace("39 ms", f"{p99} ms")
+    load = {"rate": 800, "p99": f"{target} ms"}
+    assert observed_store(tmp_path, store, app=(load, pool)).evaluate().holds
+
+
+@pytest.mark.slow
+def test_users_wait_for_two_connections_as_in_a_queue_with_the_observed_latency(tmp_path):
+    """A plain simulation of an M/G/2 queue with that log-normal latency gives 9.2 ms, including the service."""
+    state = SystemState(observed_store(tmp_path, OBSERVED_STORE.replace("39", "5"), app=(many_users(800), 2)).system)
+    assert state.response("app").quantile(0.99) == pytest.approx(0.0092, rel=0.1)
+
+
+@pytest.mark.slow
+def test_the_parallel_calls_of_others_fill_a_pool_before_an_observed_store(tmp_path):
+    """Each of these calls waits for the whole batches ahead, and holds its connection meanwhile."""
+    plan = observed_store(tmp_path, app=({"rate": 200}, 80), export=({"rate": 30}, None))
+    system = plan.replace(**{"requests.export.calls": [{"to": "db", "times": 20}]}).system
+    simulation = simulate(system, calls=3e5, progress=False)
+    mean_wait = (0.6 * 20 + 0.2 * 1 + 0.8 * 0.4) * 0.001 / 2 / (1 - 0.8)  # Pollaczek-Khinchine, for one fast worker
+    assert simulation.components["pool"].max() * 80 / 200 == pytest.approx(0.012 - wait_at(800) + mean_wait, rel=0.15)
+
+
 def test_a_connection_to_an_observed_store_is_held_at_least_for_the_work(tmp_path):
     """Without contention, the observed p99 gives the latency of an idle store, which includes no wait."""
     store = OBSERVED_STORE + "latency.contention = 0"

@@ -77,10 +77,13 @@ class HeldWait(NamedTuple):
     share : float
         The share of the wait that counts at any load. An observed latency shows that it is below 1 if the
         queue alone would take longer at the observed load.
+    fixed : float
+        The mean seconds that a simulation counts in place of that wait.
     """
 
     observed: float = 0.0
     share: float = 1.0
+    fixed: float = 0.0
 
 
 def pool_loads(

@@ -19,7 +19,7 @@ from .components import Call, ClusterRules, Part, Steps
 from .losses import busiest_share, call_copies
 from .network import original_name
 from .network_state import NetworkState
-from .pools import HeldWait, PoolName, held_wait, pool_loads
+from .pools import HeldWait, PoolLoad, PoolName, held_wait, loaded_pools, pool_loads
 from .store_calls import as_workers, store_latency
 from .store_times import LATE_SHARES, time_map
 from .traffic import arrivals
@@ -178,8 +178,22 @@ class SimulationTables:
             if owner != store and self.pools[owner].queues == load.pools.processes:
                 self._pools_of_nodes.add(name)
             self._pools_per_process[name] = pools_per_process
-            calls = self.arrivals[store]
-            self._held_waits[name] = held_wait(load, loads, system.parts[store], calls, network.lost)
+            wait = held_wait(load, loads, system.parts[store], self.arrivals[store], network.lost)
+            if wait.observed and self._has_modelled_wait(store):
+                wait = HeldWait(wait.observed, share=0.0, fixed=self._loaded_pools[owner, store].added_seconds)
+            self._held_waits[name] = wait
+
+    def _has_modelled_wait(self, store: str) -> bool:
+        """Return whether the model knows the mean wait in a store: its calls come singly, at a load that is known.
+
+        That wait then replaces the simulated one beside an observed latency. The simulated queue can be longer than
+        the real one, and the part of it that waits in a pool would add to a response that already includes it.
+        """
+        return self._random_shares[store] == 1 and max(self.arrivals[store].batches, default=1) == 1
+
+    @cached_property
+    def _loaded_pools(self) -> dict[PoolName, PoolLoad]:
+        return loaded_pools(self.system, self.arrivals, self.network.nodes, self.network.lost)
 
     def _add_delivery(self, queue: Part) -> Steps:
         """Add a component in which the messages of a queue wait for their delivery, and return the call to it."""
@@ -339,7 +353,7 @@ class SimulationTables:
         return operations, latencies, np.array(time_maps, float).reshape(-1, 2, len(LATE_SHARES))
 
     def _holding_seconds(self, store: Part, operation: _Operation) -> float:
-        """Return the mean time for which a call holds a connection without a wait; 0 if that is its whole latency."""
+        """Return the mean time that a call holds a connection besides its simulated wait; 0 for its whole latency."""
         if not isinstance(store.rules, ClusterRules) or operation.held_wait is None:
             return 0.0
         call = operation.call
@@ -349,7 +363,8 @@ class SimulationTables:
         latency = call.latency or store.rules.idle_latencies(lost)[call.write]
         wait = 0.0 if call.latency else operation.held_wait.observed
         slowdowns = store.rules.slowdowns(share * (calls.rate - calls.writes), share * calls.writes, lost, wait)
-        return latency.mean() + slowdowns[call.write] + store.rules.detours(call._region, lost)[call.write]
+        detours = store.rules.detours(call._region, lost)
+        return latency.mean() + slowdowns[call.write] + detours[call.write] + operation.held_wait.fixed
 
     def initial_state(self, seed: int, requests_per_pause: int, max_jobs: int = MAX_JOBS) -> kernels.System:
         """Return the state in which a run starts. The kernel pauses whenever some requests have finished."""
