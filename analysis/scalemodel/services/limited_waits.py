@@ -72,7 +72,7 @@ def wait_behind_pools(
         at_store = (_stationary(np.arange(n, 0, -1) / away / throughputs[:n])[1:] for n in solved.astype(int))
         throughputs = np.interp(counts, solved, [shares @ throughputs[: len(shares)] for shares in at_store])
     full_wait = connections / throughputs[-1] - 1 - away
-    wait = _stationary(load / throughputs, has_queue=True)[1:] @ counts / load - 1 - away
+    wait = float(_stationary(load / throughputs, has_queue=True)[1:] @ counts) / load - 1 - away
     wait = min(wait, open_wait(workers, utilisation))  # the interpolation can exceed that of unlimited pools
     return float(max(full_wait if load >= throughputs[-1] else min(variation * wait, full_wait), 0.0))
 
