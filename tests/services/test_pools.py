@@ -345,6 +345,14 @@ def test_users_wait_for_two_connections_as_in_a_queue_with_the_observed_latency(
 
 
 @pytest.mark.slow
+def test_users_who_saturate_an_observed_store_hold_connections_while_they_wait(tmp_path):
+    """By Little's law, the users who neither think for 18 ms nor spend 1 ms in the service are in the store."""
+    state = SystemState(observed_store(tmp_path, busy_store(10), app=({"users": 20, "think_time": "18 ms"}, 80)).system)
+    in_store = 20 - state.requests["app"] * 0.019
+    assert in_store < 80 * state.pool("app") < 1.35 * in_store
+
+
+@pytest.mark.slow
 def test_the_parallel_calls_of_others_fill_a_pool_before_an_observed_store(tmp_path):
     """Each of these calls waits for the whole batches ahead, and holds its connection meanwhile."""
     plan = observed_store(tmp_path, app=({"rate": 200}, 80), export=({"rate": 30}, None))
