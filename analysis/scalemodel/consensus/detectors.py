@@ -353,8 +353,7 @@ class Swim(FailureDetector):
         """The time from a failure to its declaration.
 
         Members probe on independent schedules. An unanswered probe ends with its period, and the suspicion timeout then
-        starts. In random order, every probe by another member targets this member with the same probability. In
-        round-robin order, the member is probed once per round, at a position that is reshuffled each round.
+        starts. Every probe by another member targets this member with the same probability.
         """
         peers = self.members - 1
         p_missed = (1 - 1 / peers) ** np.arange(62.0)
