@@ -67,6 +67,12 @@ def test_the_observed_disk_of_a_log_grows_with_the_mean_load_and_never_shrinks(r
     )
 
 
+@pytest.mark.parametrize(("ingest", "fill"), [("40 MB/s", 0.65), ("60 MB/s", 1.5 * 0.65), ("20 MB/s", 0.65)])
+def test_a_guessed_size_of_messages_does_not_grow_the_observed_disk_of_a_log(ingest, fill):
+    text = LOG.replace('rate = 20_000, peak = 1, read_fraction = 0.5, object_bytes = "1 kB"', 'ingest = "40 MB/s"')
+    assert value_of(plan_of(text, ingest=ingest), "disk") == pytest.approx(fill, rel=0.01)
+
+
 def test_connections_that_no_pool_explains_are_added():
     plan = plan_of(POOLS)
     assert not plan.evaluate().holds

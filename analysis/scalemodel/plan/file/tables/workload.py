@@ -135,6 +135,11 @@ class WorkloadTable(StrictTable):
         table._size_role = role
         return table
 
+    @property
+    def has_guessed_size(self) -> bool:
+        """Whether `object_bytes` is only the default."""
+        return self._size_role is not None
+
     def with_retained_objects(self, objects: int) -> WorkloadTable:
         """Return the table with the objects that follow from its retention."""
         table = self.model_copy(update={"objects": objects})
