@@ -136,6 +136,26 @@ def test_optimize_lists_no_standby_in_the_same_zone():
     assert [option.change for option in optimum.options] == [optimum.change]
 
 
+def test_a_machine_with_smaller_disks_gets_the_nodes_for_the_advised_fill():
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 30_000, "peak": 2, "read_fraction": 0.7, "data": "1.2 TB", "object_bytes": "1 kB"},
+        cluster={"nodes": 12, "zones": 3, "machine": "i4i.2xlarge"},
+        observed={"rate": 60_000, "nodes": 12, "machine": "i4i.2xlarge", "cpu": "30%"},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    )
+    optimum = plan.optimize()
+    assert optimum.design.node.machine.disk < plan.design.node.machine.disk
+    assert optimum.design.nodes > plan.design.nodes
+    assert optimum.best.model.fullest_disk <= 0.55
+
+
+def test_optimize_says_when_the_current_design_is_the_best():
+    plan = Plan.of(workload={"rate": 1_000}, cluster={"nodes": 3, "capacity": 6_000, "price": 1_000})
+    assert "This is the current design." in str(plan.optimize(nodes=[3, 6]))
+    assert "This is the current design." not in str(plan.replace(nodes=6).optimize(nodes=[3, 6]))
+
+
 def test_a_fix_for_full_disks_names_the_advised_fill():
     cluster = {"nodes": 6, "zones": 3, "capacity": 20_000, "disk": "1 TB"}
     plan = Plan.of(system="cassandra", workload={"rate": 1_000, "data": "1.7 TB"}, cluster=cluster)

@@ -184,9 +184,28 @@ def _upgrades(
         search = HardwareSearch(with_remedies(cluster, relief), choice, min_nodes)
         best_upgrades = search.best_of_each_class(max_cost)
         for upgrade in best_upgrades:
-            yield [*layout, *relief, *map(cluster.remedy_of, upgrade.remedies)]
+            *first_remedies, last_remedy = map(cluster.remedy_of, upgrade.remedies)
+            apply = partial(_with_room_for_data, last_remedy, upgrade.nodes, search.cluster)
+            yield [*layout, *relief, *first_remedies, last_remedy.applied_by(apply)]
         if best_upgrades or math.isfinite(max_cost):
             return
+
+
+def _with_room_for_data(
+    remedy: Remedy[Any], nodes: int, before: UpgradedCluster, cluster: UpgradedCluster
+) -> UpgradedCluster:
+    """Apply a remedy, with the nodes of its upgrade if today's would be fuller on that machine than the vendor advises.
+
+    The planner sizes a change by the plan's own targets, which allow fuller disks.
+    """
+    changed_cluster: UpgradedCluster = remedy.apply(cluster)
+    design = changed_cluster.design
+    if design.machine == before.design.machine or design.nodes >= nodes:
+        return changed_cluster
+    targets = within_advised_fill(before.model, before.stated_targets)
+    is_advised = targets is not before.stated_targets
+    is_too_full = is_advised and (changed_cluster.model.fullest_disk or 0.0) > (targets.least.disk or 1.0)
+    return changed_cluster.with_nodes(nodes) if is_too_full else changed_cluster
 
 
 def _unlimited(cluster: UpgradedCluster) -> UpgradedCluster:

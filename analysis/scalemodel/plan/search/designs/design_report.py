@@ -219,8 +219,10 @@ class DesignReport(ABC):
         paragraphs = [lower_bound_text(search.decision) if has_bounded_capacity(search.decision.planned) else ""]
         if winner is not None:
             change = winner.proposal.change
-            heading = "To use the first of these designs, set" if self.choosable_designs[1:] else "Change"
-            paragraphs.append(f"{heading}: {keys_text(change)}." if change else "")
+            has_several = bool(self.choosable_designs[1:])
+            heading = "To use the first of these designs, set" if has_several else "Change"
+            no_change = "" if has_several else "This is the current design."
+            paragraphs.append(f"{heading}: {keys_text(change)}." if change else no_change)
             paragraphs.append(_tradeoff_text(winner))
         if search.ranking.pays_for_safety and self.leader is search.ranking.best:
             paragraphs.append(RISKY_SAVING_NOTE.format("smaller" if search.objective == "nodes" else "cheaper"))
