@@ -1,5 +1,6 @@
 """A plan uses the evidence that it has, and only an observation of the same store refutes a default limit."""
 
+import re
 import tomllib
 
 import numpy as np
@@ -65,6 +66,16 @@ def test_the_observed_disk_of_a_log_grows_with_the_mean_load_and_never_shrinks(r
     assert value_of(plan_of(LOG.replace("{ rate = 20_000, peak", f"{{ rate = {rate}, peak")), "disk") == pytest.approx(
         fill, rel=0.01
     )
+
+
+def test_a_verdict_says_that_it_enlarged_the_observed_disk_and_how_to_keep_it():
+    plan = plan_of(LOG, rate=30_000)
+    text = " ".join(str(plan.evaluate()).split())
+    assert "observed.disk has grown 1.50 times" in text
+    data = re.search('replace observed.disk by workload.data = "(.+?)"', text)[1]
+    quiet_plan = plan_of(LOG.replace(', disk = "2.6 TB"', ""), rate=30_000, data=data)
+    assert value_of(quiet_plan, "disk") == pytest.approx(0.65, rel=0.01)
+    assert "observed.disk" not in str(plan_of(LOG).evaluate())
 
 
 @pytest.mark.parametrize(("ingest", "fill"), [("40 MB/s", 0.65), ("60 MB/s", 1.5 * 0.65), ("20 MB/s", 0.65)])
