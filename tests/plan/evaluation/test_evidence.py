@@ -84,6 +84,21 @@ def test_a_guessed_size_of_messages_does_not_grow_the_observed_disk_of_a_log(ing
     assert value_of(plan_of(text, ingest=ingest), "disk") == pytest.approx(fill, rel=0.01)
 
 
+@pytest.mark.parametrize(
+    ("observed", "changes", "fill"),
+    [
+        ("rate = 20_000", {"rate": 40_000}, 0.65),
+        ("rate = 20_000", {"ingest": "60 MB/s"}, 1.5 * 0.65),
+        ("rate = 20_000", {"ingest": "60 MB/s", "rate": 30_000}, 1.5 * 0.65),
+        ('rate = 16_000, ingest = "32 MB/s"', {}, 1.25 * 0.65),
+    ],
+)
+def test_the_observed_disk_of_a_log_follows_its_bytes_and_not_its_messages(observed, changes, fill):
+    text = LOG.replace('read_fraction = 0.5, object_bytes = "1 kB"', 'ingest = "40 MB/s"')
+    plan = plan_of(text.replace("rate = 20_000, nodes", f"{observed}, nodes"), **changes)
+    assert value_of(plan, "disk") == pytest.approx(fill, rel=0.01)
+
+
 def test_connections_that_no_pool_explains_are_added():
     plan = plan_of(POOLS)
     assert not plan.evaluate().holds
