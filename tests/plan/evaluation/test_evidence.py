@@ -99,6 +99,13 @@ def test_the_observed_disk_of_a_log_follows_its_bytes_and_not_its_messages(obser
     assert value_of(plan, "disk") == pytest.approx(fill, rel=0.01)
 
 
+@pytest.mark.slow
+def test_an_uncertain_ingest_leaves_the_observed_disk_of_a_log_as_measured():
+    ingest = 'ingest = { p5 = "25 MB/s", p50 = "40 MB/s", p95 = "65 MB/s" }'
+    plan = plan_of(LOG.replace('rate = 20_000, peak = 1, read_fraction = 0.5, object_bytes = "1 kB"', ingest))
+    assert plan.evaluate().holds
+
+
 def test_connections_that_no_pool_explains_are_added():
     plan = plan_of(POOLS)
     assert not plan.evaluate().holds
