@@ -71,11 +71,21 @@ def test_the_observed_disk_of_a_log_grows_with_the_mean_load_and_never_shrinks(r
 def test_a_verdict_says_that_it_enlarged_the_observed_disk_and_how_to_keep_it():
     plan = plan_of(LOG, rate=30_000)
     text = " ".join(str(plan.evaluate()).split())
-    assert "observed.disk has grown 1.50 times" in text
-    data = re.search('replace observed.disk by workload.data = "(.+?)"', text)[1]
+    assert "observed.disk has grown 1.5 times" in text
+    data = re.search('replace it by workload.data = "(.+?)"', text)[1]
     quiet_plan = plan_of(LOG.replace(', disk = "2.6 TB"', ""), rate=30_000, data=data)
     assert value_of(quiet_plan, "disk") == pytest.approx(0.65, rel=0.01)
     assert "observed.disk" not in str(plan_of(LOG).evaluate())
+
+
+def test_a_system_says_that_it_enlarged_the_observed_disk_of_a_store():
+    log = tomllib.loads(LOG)
+    plan = Plan.of(
+        requests={"send": {"rate": 30_000, "service": "app", "calls": ["log.write"]}},
+        services={"app": {"nodes": 3, "capacity": 1e6, "latency": "1 ms"}},
+        stores={"log": {"system": "kafka", "object_bytes": "1 kB", "observed": log["observed"], **log["cluster"]}},
+    )
+    assert any("stores.log.observed.disk has grown 1.5 times" in note for note in plan.evaluate().to_dict()["notes"])
 
 
 @pytest.mark.parametrize(("ingest", "fill"), [("40 MB/s", 0.65), ("60 MB/s", 1.5 * 0.65), ("20 MB/s", 0.65)])

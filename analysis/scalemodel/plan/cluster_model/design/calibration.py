@@ -203,6 +203,8 @@ class Calibration(OfOneRelease):
         The factor on the relative CPU times of the tasks, if the CPU was observed.
     _has_idle_fetches : bool
         Whether the observed writes are too fast to wait for the next fetch of Kafka's followers.
+    _log_growth : float
+        The factor by which the plan's load enlarges the observed data of a log.
     _imbalances : tuple of GuessedImbalance
     _uncertain_keys : tuple of str
         The keys for which `plan_tables` has the median of a range.
@@ -228,6 +230,7 @@ class Calibration(OfOneRelease):
     _hits: ObservedHits | None = field(default=None, repr=False)
     _task_scale: float | None = field(default=None, repr=False)
     _has_idle_fetches: bool = field(default=False, repr=False)
+    _log_growth: float = field(default=1.0, compare=False, repr=False)
     _imbalances: tuple[GuessedImbalance, ...] = field(default=(), repr=False)
     _uncertain_keys: tuple[str, ...] = field(default=(), compare=False, repr=False)
     _earlier_caches: EarlierCaches = field(default=(), compare=False, repr=False)

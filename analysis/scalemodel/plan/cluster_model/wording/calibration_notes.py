@@ -4,8 +4,9 @@ import math
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from ....display import format_count, format_share
+from ....display import format_bytes, format_count, format_share
 from ...machines.catalogue import MachineType
+from ...wording.note import Note
 from ...wording.text import counted, joined, listed
 from ..design.calibration import Calibration, Correction, SampledValue
 from ..state.state import Model
@@ -97,6 +98,18 @@ def observed_design_note(component: CalibratedComponent) -> str:
         parts += [f"{format_share(design.read_fraction or 0.0)} reads", counted(design.replicas, "replica")]
         parts += [f"consistency {design.consistency}", "a cache" if design.has_cache else "no cache"]
     return f"Observed design{component.of_name}: {'; '.join(parts)}."
+
+
+def grown_disk_note(component: CalibratedComponent) -> Note:
+    """Say by how much the observed data of a log was enlarged. A plan cannot tell growth from a quiet hour."""
+    growth = round(component.calibration._log_growth, 2)
+    data = component.calibration.value("disk")
+    if growth == 1 or data is None:
+        return Note("")
+    key = f"{component.table or 'workload'}.data"
+    label = f"that {component.observed_table}.disk has grown {growth:g} times with the mean load"
+    action = f'if a quiet hour was observed, replace it by {key} = "{format_bytes(data, decimal=True)}"'
+    return Note(f"Assumed: {label} ({action}).", "assumed", label, key, action)
 
 
 def samples_text(component: CalibratedComponent) -> str:

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ....display import format_bytes, format_count
+from ....display import format_count
 from ....errors import InputError
 from ....stores import store_of
 from ....stores.kafka import DEFAULT_RETENTION
@@ -35,15 +35,12 @@ class StatedLoad(NamedTuple):
         The consumer groups whose reads were added to the stated load.
     default_retention : bool
         Whether the store is a log, and the plan does not say how much it retains.
-    data_growth : float
-        The factor by which the observed data of a log was enlarged for a higher load.
     """
 
     table: WorkloadTable
     rates: Mapping[str, float]
     groups: int = 0
     default_retention: bool = False
-    data_growth: float = 1.0
 
 
 def requests_per_stated_request(tables: Mapping[str, Any]) -> int:
@@ -177,7 +174,7 @@ def needs_default_retention(load: StatedLoad, design: Design, calibration: Calib
 
 
 def load_notes(load: StatedLoad) -> list[Note]:
-    """Say what the request rates count, whether the retention is a default, and whether observed data was enlarged."""
+    """Say what the request rates count, and whether the retention is a default."""
     table = load.table
     texts = []
     write_rate_text = format_count(table.write_rate)
@@ -191,11 +188,6 @@ def load_notes(load: StatedLoad) -> list[Note]:
     notes = as_notes(texts)
     if load.default_retention and table.retention is not None:
         notes.append(assumed_retention("workload.retention"))
-    if table.data and round(load.data_growth, 2) > 1:
-        label = f"that observed.disk has grown {load.data_growth:.2f} times with the mean load"
-        data_text = format_bytes(table.data / load.data_growth, decimal=True)
-        action = f'if a quiet hour was observed, replace observed.disk by workload.data = "{data_text}"'
-        notes.append(Note(f"Assumed: {label} ({action}).", "assumed", label, "workload.data", action))
     return notes
 
 
