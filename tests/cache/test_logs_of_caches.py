@@ -459,3 +459,11 @@ def test_samples_without_any_size_give_no_curve_in_bytes(tmp_path):
             saved(tmp_path / "log.csv", f"{text}0,set,800\n"), by="bytes", method="minisim", rate=0.5
         )
     assert curve.sizes[-1] == 400 * 800
+
+
+def test_a_log_whose_sizes_escape_all_samples_has_the_exact_curve(tmp_path):
+    rows = "".join(f"{key},{'get' if key % 4 else 'set'},{'' if key else 800}\n" for key in range(4000))
+    path = saved(tmp_path / "log.csv", f"key,op,value_len\n{rows}")
+    with pytest.warns(UserWarning, match="no object with a size"):
+        curve = miss_ratio_curve(path, by="bytes", method="minisim", rate=0.01)
+    assert curve.sizes[-1] == 4000 * 800

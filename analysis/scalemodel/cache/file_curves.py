@@ -228,7 +228,7 @@ def _gathered_samples(settings: CurveSettings, keys_only: bool, files: SampledFi
     if len(traces) < sample_count or sample_objects < MIN_SAMPLE_OBJECTS:
         raise _CannotSample(few_keys_text(sample_objects, rate))
     if settings.by == "bytes" and any(trace.sizes is None for trace in traces):
-        if all(trace.sizes is None for trace in traces):
+        if files.totals.sizes.sizes.max(initial=1) == 1:  # the sketch has 1 byte for an object without a size
             raise InputError(NO_SIZES)
         raise _CannotSample("some samples have no object with a size")
     counted = files.totals.reads - warmup.reads if counts_reads else requests - warmup.requests
