@@ -95,6 +95,17 @@ def test_another_reading_of_the_disk_keeps_the_observed_cpu(gigabytes):
     assert model.under(4000).utilisation.median == pytest.approx(0.4, rel=0.001)
 
 
+def test_a_reading_of_only_the_disk_on_more_nodes_does_not_reindex():
+    plan = Plan.of(
+        system="elasticsearch",
+        workload={"rate": 100},
+        cluster={"nodes": 12, "zones": 3, "capacity": 10_000},
+        observed={"rate": 100, "nodes": 12, "disk": "10 GB"},
+    )
+    grown = plan.replace(**{"cluster.nodes": 24, "observed.nodes": 24})
+    assert grown.design.placing.searched_shards == plan.design.placing.searched_shards == 6
+
+
 def test_the_only_node_of_a_zone_takes_no_more_than_its_share():
     """Two zones may hold all four copies, so ten nodes share them equally."""
     assert index((1, 4, 5), "350 GB", replicas=4).design.tables.held * 350 == pytest.approx([140] * 10)
