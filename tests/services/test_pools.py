@@ -353,10 +353,20 @@ def test_users_who_saturate_an_observed_store_hold_connections_while_they_wait(t
 
 
 @pytest.mark.slow
-def test_the_parallel_calls_of_others_fill_a_pool_before_an_observed_store(tmp_path):
+def test_the_busy_periods_of_others_fill_a_small_pool_before_an_observed_store(tmp_path):
+    """A plain simulation of four workers of 4 ms has a p99 of 400 to 600 ms. Without the pool, the model has 140 ms."""
+    store = OBSERVED_STORE.replace("800", "300").replace("80%", "30%").replace("39 ms", "16 ms")
+    plan = observed_store(tmp_path, store, app=({"rate": 100, "p99": "200 ms"}, 2), feed=({"rate": 850}, None))
+    assert not plan.evaluate().holds
+    assert plan.replace(**{"services.app.pool": 20}).evaluate().holds
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("every_node", [False, True])
+def test_the_parallel_calls_of_others_fill_a_pool_before_an_observed_store(tmp_path, every_node):
     """Each of these calls waits for the whole batches ahead, and holds its connection meanwhile."""
     plan = observed_store(tmp_path, app=({"rate": 200}, 80), export=({"rate": 30}, None))
-    system = plan.replace(**{"requests.export.calls": [{"to": "db", "times": 20}]}).system
+    system = plan.replace(**{"requests.export.calls": [{"to": "db", "times": 20, "every_node": every_node}]}).system
     simulation = simulate(system, calls=3e5, progress=False)
     mean_wait = (0.6 * 20 + 0.2 * 1 + 0.8 * 0.4) * 0.001 / 2 / (1 - 0.8)  # Pollaczek-Khinchine, for one fast worker
     assert simulation.components["pool"].max() * 80 / 200 == pytest.approx(0.012 - wait_at(800) + mean_wait, rel=0.15)

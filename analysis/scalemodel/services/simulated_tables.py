@@ -180,16 +180,19 @@ class SimulationTables:
             self._pools_per_process[name] = pools_per_process
             wait = held_wait(load, loads, system.parts[store], self.arrivals[store], network.lost)
             if wait.observed and self._has_modelled_wait(store):
-                wait = HeldWait(wait.observed, share=0.0, fixed=self._loaded_pools[owner, store].added_seconds)
+                own_share = min(load.rate / load.node_share / self.arrivals[store].rate, 1.0)
+                mean_wait = self._loaded_pools[owner, store].added_seconds
+                wait = HeldWait(wait.observed, share=(1 - own_share) * wait.share, fixed=own_share * mean_wait)
             self._held_waits[name] = wait
 
     def _has_modelled_wait(self, store: str) -> bool:
         """Return whether the model knows the mean wait in a store: its calls come singly, at a load that is known.
 
-        That wait then replaces the simulated one beside an observed latency. The simulated queue can be longer than
-        the real one, and the part of it that waits in a pool would add to a response that already includes it.
+        Beside an observed latency, that mean then replaces the simulated wait behind a pool's own calls. The simulated
+        queue can be longer than the real one, and the part of it that waits in a pool would add to a response that
+        already includes it. The wait behind other calls stays simulated, because their busy periods fill the pool.
         """
-        return self._random_shares[store] == 1 and max(self.arrivals[store].batches, default=1) == 1
+        return self._random_shares[store] == 1 and max(self.arrivals[store].dealt_batches(1), default=1) == 1
 
     @cached_property
     def _loaded_pools(self) -> dict[PoolName, PoolLoad]:
