@@ -239,6 +239,15 @@ def test_users_overload_a_store_if_it_cannot_serve_them_when_all_time_out(second
     assert state.utilisation("db") == pytest.approx(3_000 / (1 + seconds) / 2_400, rel=RATE_ERROR)
 
 
+def test_the_retries_of_users_overload_a_store():
+    """Both attempts time out, so each user sends two calls in 1.2 s."""
+    web = Part("web", workers=3_000, calls=calls("db"))
+    db = Part("db", "store", workers=12, latency=Exponential(0.005), timeout=0.1, attempts=2)
+    state = SystemState(asked(users(3_000, 1.0), parts=[web, db]))
+    assert not state.is_asked_by_users("db")
+    assert state.utilisation("db") == pytest.approx(2 * 3_000 / 1.2 / 2_400, rel=RATE_ERROR)
+
+
 @pytest.mark.slow
 def test_a_forecast_orders_for_the_month_in_which_the_users_reach_the_limit():
     """Six workers reach 70% at 420 requests/s, which 4,200 users send. That is 1.4 times as many, after 8.6 months."""
@@ -380,13 +389,26 @@ def test_threads_that_are_nearly_full_do_not_collapse():
     assert (state.response("page").quantile(0.99), state.use("db")) == pytest.approx((0.082, 0.76), rel=0.03)
 
 
+def agents(number, nodes=8):
+    return Plan.of(
+        requests={"agent": {"users": number, "think_time": "4 s", "service": "crm", "p99": "1 s"}},
+        services={"crm": {"nodes": nodes, "workers": 1, "threads": 4, "latency": "120 ms"}},
+    )
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("number", "p99"), [(230, 1.5), (400, 8.7)])
+def test_users_who_fill_the_threads_wait_longer_with_a_node_less(number, p99):
+    """The figures are those of an independent simulation."""
+    whole, smaller = (SystemState(agents(number, nodes).system).response("agent").quantile(0.99) for nodes in (8, 7))
+    assert whole == pytest.approx(p99, rel=0.05)
+    assert smaller > whole
+
+
 @pytest.mark.slow
 def test_the_advice_is_judged_like_the_plan():
     """An independent simulation has a p99 of 1.5 s, and passes with 10 nodes."""
-    crm = Plan.of(
-        requests={"agent": {"users": 230, "think_time": "4 s", "service": "crm", "p99": "1 s"}},
-        services={"crm": {"nodes": 8, "workers": 1, "threads": 4, "latency": "120 ms"}},
-    )
+    crm = agents(230)
     answer = crm.evaluate()
     assert answer.requests["p99"][0] == pytest.approx(1.5, rel=0.05)
     assert advised_change(answer) == {"services.crm.nodes": 10}
