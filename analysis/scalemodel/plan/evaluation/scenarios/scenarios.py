@@ -124,6 +124,14 @@ class Scenarios:
         return factor
 
     @cached_property
+    def data(self) -> Floats:
+        """The data size relative to its median."""
+        workload = self.plan.workload
+        if workload.object_size is None or workload.popularity is None:
+            return self.data_factor * np.ones(len(self))
+        return self.data_factor * self._relative_to_median(lambda workload: workload.data_bytes * workload.data_growth)
+
+    @cached_property
     def _has_derived_workload(self) -> bool:
         """Whether the requests or the objects follow from other keys, and so must be taken from sampled plans."""
         plan = self.plan
