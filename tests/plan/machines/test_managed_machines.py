@@ -236,6 +236,16 @@ def test_rds_stays_on_volumes_and_names_the_link_as_the_limit():
     assert node.machine.offered
 
 
+def test_the_iops_of_a_striped_volume_cost_nothing_if_its_size_is_typed_in_gb():
+    """RDS offers 12,000 IOPS on gp3 only from 400 GiB on, and includes them there."""
+
+    def cost(disk):
+        return plan("rds", "m6g.xlarge", rate=100, objects=2e8, disk=disk, iops=12_000).evaluate().cost
+
+    assert cost("400 GB") == pytest.approx(cost("400 GiB"), rel=0.03)
+    assert cost("400 GB") < cost("400 GiB")
+
+
 @pytest.mark.weekly
 def test_msk_gets_only_its_own_brokers():
     kafka = plan("msk", "m5.large", nodes=3, rate=60_000, reads=0.66, objects=1.7e9, alpha=0, disk="2 TB")

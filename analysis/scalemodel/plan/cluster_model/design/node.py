@@ -9,8 +9,8 @@ from ....stores.placing import Placing
 from ....stores.resources import WHOLE_CORE_SPEEDUP, CpuCost
 from ....stores.service_terms import STRIPES, VolumeThroughput
 from ....stores.systems import terms_of
-from ....units import GB, MiB
-from ...machines.catalogue import MachineType, Pricing, Volume
+from ....units import GB, GiB, MiB
+from ...machines.catalogue import GP3, MachineType, Pricing, Volume
 from ...machines.managed_machines import short_name
 from .calibration import Calibration
 
@@ -220,7 +220,8 @@ class Node:
         if (prices := terms.volume) is None:
             return volume
         size = self.disk or self._data_size if size is None else size
-        stripes = STRIPES if prices.striped_from is not None and size >= prices.striped_from else 1
+        is_striped = prices.striped_from is not None and size >= self.min_striped_size(prices.striped_from)
+        stripes = STRIPES if is_striped else 1
         throughput = terms.volume_throughput
         return volume._replace(
             byte_price=MONTHS_PER_YEAR * prices.per_gb / GB,
@@ -230,6 +231,13 @@ class Node:
             max_iops=prices.max_iops or volume.max_iops,
             included_bandwidth=throughput.default if throughput else stripes * volume.included_bandwidth,
         )
+
+    def min_striped_size(self, limit: float) -> float:
+        """Return the stated size from which the volume is striped, given the product's limit in bytes.
+
+        Only a striped volume can be ordered with more IOPS, so beside those, "400 GB" means the 400 GiB of the limit.
+        """
+        return limit / GiB * GB if (self.iops or 0) > GP3.included_iops else limit
 
     @cached_property
     def basic_speeds(self) -> Mapping[str, float]:
