@@ -98,17 +98,21 @@ def test_a_slow_volume_gets_the_needed_iops_and_a_margin():
 
 @pytest.mark.weekly
 def test_a_volume_that_fills_within_the_year_is_enlarged():
-    """840 GB x 1.45 may fill 90%: 1,353 GB, and a tenth more is 1,489 GB."""
+    """840 GB x 1.45 may fill 90%: 1,353 GB, and a tenth more is 1,489 GB.
+
+    The basic volume's 3,000 IOPS are 60% busy today, so 87% in a year. 2,000 more on three nodes cost $360 per year.
+    """
     cluster = machines(3, "r7g.2xlarge", disk="1.2 TB")
     answer = planned("mysql", cluster, (900, 1.8, 0.9), (700_000_000, "1.2 kB", 0.85), "45%").evaluate()
     assert answer.holds
-    assert answer.recommended.change == {"cluster.disk": 1_500_000_000_000}
-    assert answer.recommended.cost == pytest.approx(9_360, rel=0.01)
+    assert answer.recommended.change == {"cluster.disk": 1_500_000_000_000, "cluster.iops": 5_000}
+    assert answer.recommended.cost == pytest.approx(9_360 + 360, rel=0.01)
     assert starts_with(
         answer._advice_sentences,
-        snapshot("Needed within a year: volumes with {} TB. Cost: {}/year (now {})"),
+        snapshot("Needed within a year: volumes with {} TB and {} IOPS. Cost: {}/year (now {})"),
         "1.5",
-        "$9,360",
+        "5,000",
+        "$9,720",
         "$8,490",
     )
 
@@ -154,7 +158,7 @@ def test_a_migration_that_saves_half_is_only_listed():
     assert options[0].label == "r7i.8xlarge, 40,000 IOPS, 18 nodes"
     assert [(option.nodes, option.disruption) for option in options] == [
         (18, "resize"),
-        (36, "resize"),
+        (102, "resize"),  # more nodes alone keep their basic volumes
         (15, "migrate"),
     ]
 

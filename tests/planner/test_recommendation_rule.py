@@ -163,16 +163,19 @@ def test_a_change_in_the_last_days_of_the_horizon_has_a_step(as_of):
 def test_a_search_prices_every_design_for_the_load_that_it_names():
     optimum = MSK.optimize()
     text = one_line(optimum)
-    assert says(text, snapshot("Costs are for the load in {} months, and the options' headroom is today's."), 12)
-    assert text.count("$150,000") == 3
+    assert says(text, snapshot("Costs are for the load in {} months."), 12)
+    assert text.count("$150,000") == 2
     assert "$130,000" not in text
     assert optimum.recommended.cost == MSK.evaluate().recommended.cost
 
 
 @pytest.mark.weekly
 def test_an_evaluation_has_the_prices_of_today():
-    assert "$131,000" in one_line(MSK.evaluate())
-    assert "$145,000" not in one_line(MSK.evaluate())
+    """Its dated step has the cost at that time, which includes the traffic of the grown load."""
+    evaluation = MSK.evaluate()
+    assert evaluation.recommended.cost == pytest.approx(131_000, abs=500)
+    text = one_line(evaluation)
+    assert "cost/year at that time reason today $121,000 August 2027 by 2027-07-01 6.5 TB volumes $145,000" in text
 
 
 # ---- one search for resizes

@@ -177,12 +177,21 @@ def test_redpanda_waits_one_round_trip():
 
 @pytest.mark.slow
 @pytest.mark.weekly(after=2)
-@pytest.mark.parametrize("p99", [60 * ms, 82 * ms, 100 * ms, 300 * ms])
+@pytest.mark.parametrize("p99", [60 * ms, 82 * ms, 100 * ms])
 def test_an_observed_p99_holds_also_below_two_round_trips(p99):
     plan = stretched(
         120, observed={"rate": 120, "nodes": 3, "replicas": 3, "consistency": {"writes": "all"}, "write_p99": p99}
     )
     assert at_mean_load(plan).writes.quantile(0.99) == pytest.approx(p99, rel=0.01)
+
+
+@pytest.mark.slow
+def test_an_observed_p99_that_all_regions_can_have_is_that_of_the_slowest():
+    observed = {"rate": 120, "nodes": 3, "replicas": 3, "consistency": {"writes": "all"}, "write_p99": 300 * ms}
+    plan = stretched(120, observed=observed)
+    assert at_mean_load(plan).writes.quantile(0.99) == pytest.approx((300 - 40) * ms, rel=0.01)  # beside the leaders
+    assert plan.replace(**{"targets.write_p99": 303 * ms}).evaluate().holds
+    assert not plan.replace(**{"targets.write_p99": 297 * ms}).evaluate().holds
 
 
 @pytest.mark.parametrize(("system", "trips"), [("kafka", 1 + math.sqrt(0.5)), ("redpanda", 1)])
