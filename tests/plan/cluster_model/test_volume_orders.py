@@ -25,6 +25,20 @@ def test_more_iops_on_rds_need_a_striped_volume():
     assert plan.replace(**change).evaluate().holds
 
 
+@pytest.mark.parametrize(("disk", "additions"), [(200 * GB, {"disk": 500 * GB}), (400 * GB, {})])
+def test_a_proposed_striped_volume_has_400_gib_but_a_stated_one_of_400_gb_stays(disk, additions):
+    design = rds(disk, "100 GB", 500, iops=12_000).design
+    needs = {"iops": 14_000, "disk_bandwidth": 0.0}
+    assert orderable(design, {"iops": 14_000}, needs, disk) == {"iops": 14_000} | additions
+
+
+def test_a_volume_that_counts_as_striped_is_not_called_too_small_for_that():
+    workload = {"rate": 6_000, "peak": 1, "read_fraction": 0.1, "data": "200 GB", "object_bytes": "100 kB"}
+    cluster = {"nodes": 2, "machine": "db.r6i.8xlarge", "disk": "400 GB", "iops": 12_000}
+    verdict = Plan.of(system="rds", workload=workload, cluster=cluster).evaluate().verdict
+    assert "assumes a volume with 500 MiB/s." in verdict
+
+
 def test_a_volume_that_grows_past_the_threshold_states_the_included_speeds():
     change = rds("380 GB", "370 GB", 500, disk_bandwidth="125 MiB/s").evaluate().recommended.change
     assert change == {"cluster.disk": 500 * GB, "cluster.iops": 12_000, "cluster.disk_bandwidth": 500 * MiB}

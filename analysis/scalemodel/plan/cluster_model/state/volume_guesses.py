@@ -59,9 +59,10 @@ def _stripes_clause(design: Design) -> str:
     """Say that a stated volume is too small for the speeds of a striped one. GB and GiB are easily confused."""
     prices = service_terms(design).volume
     disk = design.node.disk
-    if prices is None or prices.striped_from is None or disk is None or disk >= prices.striped_from:
+    limit = prices.striped_from if prices else None
+    if limit is None or disk is None or disk >= design.node.min_striped_size(limit):
         return ""
-    return f", as its {disk / GiB:,.0f} GiB are below the {prices.striped_from / GiB:,.0f} GiB from which it is striped"
+    return f", as its {disk / GiB:,.0f} GiB are below the {limit / GiB:,.0f} GiB from which it is striped"
 
 
 def _on_fastest_volume(model: Model) -> Model:
