@@ -338,6 +338,24 @@ def test_a_pool_with_room_keeps_the_observed_latency(tmp_path, cpu, p99, pool, t
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("cpu", "load"), [(95, {"rate": 200}), (85, many_users(200))])
+def test_callers_that_split_the_load_and_the_pool_keep_the_observed_latency(tmp_path, cpu, load):
+    """Each pool is 31% full, and adds about 1 ms to the observed p99. So does the service."""
+    store = OBSERVED_STORE.replace("80%", f"{cpu}%").replace("39 ms", "10 ms")
+    system = observed_store(tmp_path, store, **dict.fromkeys("abcd", (load, 2))).system
+    assert simulate(system, calls=1e6, progress=False).percentile("a", 0.99)[1] == pytest.approx(0.012, rel=0.1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("other_pool", "p99"), [(17, 0.141), (100, 0.368)])
+def test_only_a_pool_with_more_room_lets_its_busy_periods_fill_another(tmp_path, other_pool, p99):
+    """The percentiles are those of a plain simulation of four workers of 4 ms."""
+    store = OBSERVED_STORE.replace("800", "300").replace("80%", "30%").replace("39 ms", "16 ms")
+    system = observed_store(tmp_path, store, app=({"rate": 100}, 2), feed=({"rate": 850}, other_pool)).system
+    assert simulate(system, calls=2e6, progress=False).percentile("app", 0.99)[1] == pytest.approx(p99, rel=0.3)
+
+
+@pytest.mark.slow
 def test_users_wait_for_two_connections_as_in_a_queue_with_the_observed_latency(tmp_path):
     """A plain simulation of an M/G/2 queue with that log-normal latency gives 9.2 ms, including the service."""
     state = SystemState(observed_store(tmp_path, OBSERVED_STORE.replace("39", "5"), app=(many_users(800), 2)).system)
