@@ -8,6 +8,7 @@ import pandas as pd
 import pytest
 
 from scalemodel import Plan
+from scalemodel.plan.evaluation.scenarios.sample_points import with_inputs
 
 LOG = """
 system = "kafka"
@@ -114,6 +115,28 @@ def test_an_uncertain_ingest_leaves_the_observed_disk_of_a_log_as_measured():
     ingest = 'ingest = { p5 = "25 MB/s", p50 = "40 MB/s", p95 = "65 MB/s" }'
     plan = plan_of(LOG.replace('rate = 20_000, peak = 1, read_fraction = 0.5, object_bytes = "1 kB"', ingest))
     assert plan.evaluate().holds
+
+
+@pytest.mark.parametrize(
+    ("ingest", "growth", "drawn_growth"),
+    [("80 MB/s", 2, None), ({"p5": 5e7, "p50": 8e7, "p95": 13e7}, 2, 2.5), ({"p5": 3e7, "p50": 4e7, "p95": 5e7}, 1, 1)],
+)
+def test_a_change_of_an_uncertain_ingest_grows_the_observed_disk_as_its_median_does(ingest, growth, drawn_growth):
+    plan = plan_of(LOG.replace('read_fraction = 0.5, object_bytes = "1 kB"', "ingest = {p5=25e6, p50=4e7, p95=65e6}"))
+    changed = plan.replace(ingest=ingest)
+    assert changed.workload.data_bytes == pytest.approx(growth * plan.workload.data_bytes)
+    if drawn_growth:
+        scenario = with_inputs(changed, {"workload.ingest": 1e8})
+        assert scenario.workload.data_bytes == pytest.approx(drawn_growth * plan.workload.data_bytes)
+
+
+def test_a_change_of_an_uncertain_number_of_objects_grows_the_observed_disk():
+    plan = plan_of(
+        LOG.replace("kafka", "cassandra").replace('object_bytes = "1 kB"', "objects = {p5=5e8, p50=1e9, p95=2e9}")
+    )
+    size = plan.workload.data_bytes
+    assert plan.replace(**{"workload.objects": 2e9}).workload.data_bytes == pytest.approx(2 * size)
+    assert with_inputs(plan, {"workload.objects": 2e9}).workload.data_bytes == pytest.approx(size)
 
 
 def test_connections_that_no_pool_explains_are_added():

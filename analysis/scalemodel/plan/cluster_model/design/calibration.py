@@ -207,7 +207,7 @@ class Calibration(OfOneRelease):
         The factor by which the plan's load enlarges the observed data of a log.
     _imbalances : tuple of GuessedImbalance
     _uncertain_keys : tuple of str
-        The keys for which `plan_tables` has the median of a range.
+        In a scenario, the keys for which `design_tables` has the median of the range that it was drawn from.
     _earlier_caches : tuple
         The caches of a system that the reads of an observed store had missed.
     """
