@@ -246,6 +246,13 @@ def test_the_iops_of_a_striped_volume_cost_nothing_if_its_size_is_typed_in_gb():
     assert cost("400 GB") < cost("400 GiB")
 
 
+@pytest.mark.parametrize(("disk", "surcharge"), [("400 GB", 0), ("399 GB", 2 * 375 * 0.08 * 12)])
+def test_the_bandwidth_of_a_striped_volume_costs_nothing_if_its_size_is_typed_in_gb(disk, surcharge):
+    unstated = plan("rds", "m6g.xlarge", nodes=2, rate=100, objects=2e8, disk=disk)
+    faster, basic = (unstated.replace(**{"cluster.disk_bandwidth": f"{speed} MiB/s"}) for speed in (500, 125))
+    assert faster.evaluate().cost - basic.evaluate().cost == pytest.approx(surcharge)
+
+
 @pytest.mark.weekly
 def test_msk_gets_only_its_own_brokers():
     kafka = plan("msk", "m5.large", nodes=3, rate=60_000, reads=0.66, objects=1.7e9, alpha=0, disk="2 TB")

@@ -235,9 +235,10 @@ class Node:
     def min_striped_size(self, limit: float) -> float:
         """Return the stated size from which the volume is striped, given the product's limit in bytes.
 
-        Only a striped volume can be ordered with more IOPS, so beside those, "400 GB" means the 400 GiB of the limit.
+        Only a striped volume can be ordered with more speed, so beside that, "400 GB" means the 400 GiB of the limit.
         """
-        return limit / GiB * GB if (self.iops or 0) > GP3.included_iops else limit
+        is_faster = (self.iops or 0) > GP3.included_iops or (self.disk_bandwidth or 0) > GP3.included_bandwidth
+        return limit / GiB * GB if is_faster else limit
 
     @cached_property
     def basic_speeds(self) -> Mapping[str, float]:
