@@ -46,7 +46,7 @@ def test_a_learnt_delay_creeps_up_to_the_percentile_of_what_is_not_hedged():
     assert learnt.settled
     assert (np.diff(learnt.delays) > 0).all()
     assert learnt.delays[-1] == pytest.approx(part.quantile(0.95), rel=1e-4)
-    assert learnt.fixed_point.quantile(0.95) == pytest.approx(learnt.fixed_point.delay, rel=1e-5)
+    assert learnt.laws[-1].quantile(0.95) == pytest.approx(learnt.laws[-1].delay, rel=1e-5)
 
 
 def test_hedging_that_overloads_the_servers_is_rejected():

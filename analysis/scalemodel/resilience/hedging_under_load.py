@@ -37,11 +37,6 @@ class LearnedHedge(HedgesByDelay):
         """What the table shows."""
         return f"Hedging delay learned from the p{100 * self.percentile:g} of the hedged latency"
 
-    @property
-    def fixed_point(self) -> Hedged:
-        """The latency after the last update, which is the fixed point if the delay has settled."""
-        return self.laws[-1]
-
     def to_frame(self) -> pd.DataFrame:
         """Return a row per update."""
         return super().to_frame().rename_axis("update").reset_index()

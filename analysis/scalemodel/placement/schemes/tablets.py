@@ -20,7 +20,6 @@ from ...hashing import hash_keys
 from ...workload import ObjectSize, Workload
 from ...workload._kernels.popularity import cumulative
 from ...workload.model import popularity_of
-from ..placement import checked_hashes
 from ._kernels import tablets as kernels
 from .tablet_limits import UNITS, HotTablets, Limits
 
@@ -176,23 +175,6 @@ class Tablets(Shown):
         """Index in `keys` of the first key of each tablet, followed by the total number of keys."""
         inner_starts = np.searchsorted(self.keys, self.first[1:])
         return np.concatenate([[0], inner_starts, [len(self.keys)]]).astype(np.int64)
-
-    def tablet_of(self, keys: Any, hashed: bool = False) -> Ints:
-        """Return the tablet of each key. The keys need not be in `keys`.
-
-        Parameters
-        ----------
-        keys : sequence or Series of int, str or bytes, length m
-            The keys to look up. With ``order="key"``, they must have the same type as the keys of the tablets.
-        hashed : bool
-            If True, `keys` is a ``uint64`` array of hashes. This needs ``order="hash"``.
-
-        Returns
-        -------
-        int64[m]
-            Tablet indices, which are also the row numbers of `to_frame`.
-        """
-        return np.searchsorted(self.first[1:], self._positions(keys, hashed), side="right").astype(np.int64)
 
     def load(self, by: Measure = "requests") -> Floats:
         """Return the load of each tablet, ``float64[tablets]``, such as bytes or requests per second.
@@ -371,11 +353,7 @@ class Tablets(Shown):
         multiples = np.maximum(ratios.round(), 1.0)
         return np.where(np.abs(ratios - multiples) <= kernels.ROUNDING * sums[:, 1:], multiples, ratios)
 
-    def _positions(self, keys: Any, hashed: bool) -> NDArray[Any]:
-        if self.order == "hash":
-            return checked_hashes(keys) if hashed else hash_keys(keys, seed=self.seed)
-        if hashed:
-            raise InputError("hashed keys cannot be used with order='key'; pass the original keys")
+    def _positions(self, keys: Any) -> NDArray[Any]:
         positions = _as_array(keys)
         if len(positions) and not _are_comparable(positions, self.keys):
             raise InputTypeError(
