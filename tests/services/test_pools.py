@@ -338,21 +338,25 @@ def test_a_pool_with_room_keeps_the_observed_latency(tmp_path, cpu, p99, pool, t
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("cpu", "load"), [(95, {"rate": 200}), (85, many_users(200))])
-def test_callers_that_split_the_load_and_the_pool_keep_the_observed_latency(tmp_path, cpu, load):
-    """Each pool is 31% full, and adds about 1 ms to the observed p99. So does the service."""
-    store = OBSERVED_STORE.replace("80%", f"{cpu}%").replace("39 ms", "10 ms")
-    system = observed_store(tmp_path, store, **dict.fromkeys("abcd", (load, 2))).system
-    assert simulate(system, calls=1e6, progress=False).percentile("a", 0.99)[1] == pytest.approx(0.012, rel=0.1)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(("other_pool", "p99"), [(17, 0.141), (100, 0.368)])
-def test_only_a_pool_with_more_room_lets_its_busy_periods_fill_another(tmp_path, other_pool, p99):
-    """The percentiles are those of a plain simulation of four workers of 4 ms."""
+@pytest.mark.parametrize(
+    ("app", "feed", "pooler"),
+    [
+        (({"rate": 100}, 4), ({"rate": 850}, 60), ""),
+        (({"rate": 20}, 1), ({"rate": 930}, 46), ""),
+        (({"rate": 100}, 2), ({"rate": 850}, None), "cluster.pooler = { nodes = 1, pool = 20 }"),
+    ],
+)
+def test_the_busy_periods_behind_a_large_pool_or_a_pooler_fill_a_small_pool(tmp_path, app, feed, pooler):
+    """A plain simulation of four workers of 4 ms has a p99 of 260, 240 and 420 ms."""
     store = OBSERVED_STORE.replace("800", "300").replace("80%", "30%").replace("39 ms", "16 ms")
-    system = observed_store(tmp_path, store, app=({"rate": 100}, 2), feed=({"rate": 850}, other_pool)).system
-    assert simulate(system, calls=2e6, progress=False).percentile("app", 0.99)[1] == pytest.approx(p99, rel=0.3)
+    system = observed_store(tmp_path, store + pooler, app=app, feed=feed).system
+    assert 0.2 < simulate(system, calls=2e6, progress=False).percentile("app", 0.99)[1] < 0.5
+
+
+def test_a_pool_whose_calls_take_no_time_can_be_simulated(tmp_path):
+    plan = observed_store(tmp_path, app=({"rate": 100}, 2), feed=({"rate": 700}, 17))
+    system = plan.replace(**{"requests.app.calls": [{"to": "db", "latency": 0}]}).system
+    assert math.isfinite(simulate(system, calls=2e4, progress=False).percentile("app", 0.99)[1])
 
 
 @pytest.mark.slow

@@ -180,9 +180,7 @@ class SimulationTables:
             self._pools_per_process[name] = pools_per_process
             wait = held_wait(load, loads, system.parts[store], self.arrivals[store], network.lost)
             if wait.observed and self._has_modelled_wait(store):
-                peers = [peer for peer in loads.values() if peer.store == store and peer.rate]
-                own_rate = sum(peer.rate / peer.node_share * min(peer.share / load.share, 1.0) for peer in peers)
-                own_share = min(own_rate / self.arrivals[store].rate, 1.0)
+                own_share = min(load.rate / load.node_share / self.arrivals[store].rate, 1.0)
                 mean_wait = self._loaded_pools[owner, store].added_seconds
                 wait = HeldWait(wait.observed, share=(1 - own_share) * wait.share, fixed=own_share * mean_wait)
             self._held_waits[name] = wait
@@ -193,7 +191,6 @@ class SimulationTables:
         Beside an observed latency, that mean then replaces the simulated wait behind a pool's own calls. The simulated
         queue can be longer than the real one, and the part of it that waits in a pool would add to a response that
         already includes it. The wait behind other calls stays simulated, because their busy periods fill the pool.
-        Calls through another pool count as its own as far as that pool is as full, and so limits them as much.
         """
         return self._random_shares[store] == 1 and max(self.arrivals[store].dealt_batches(1), default=1) == 1
 
