@@ -353,6 +353,16 @@ def test_the_busy_periods_behind_a_large_pool_or_a_pooler_fill_a_small_pool(tmp_
     assert 0.2 < simulate(system, calls=2e6, progress=False).percentile("app", 0.99)[1] < 0.5
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("rate", "pool", "feed_pool"), [(100, 4, 60), (20, 1, 46)])
+def test_a_noisy_simulation_that_refutes_the_model_is_judged_by_its_estimate(tmp_path, rate, pool, feed_pool):
+    """A plain simulation has a p99 of 260 and 240 ms. The lower end of our interval is below the target."""
+    store = OBSERVED_STORE.replace("800", "300").replace("80%", "30%").replace("39 ms", "16 ms")
+    plan = observed_store(tmp_path, store, app=({"rate": rate}, pool), feed=({"rate": 950 - rate}, feed_pool))
+    assert not plan.replace(**{"requests.app.p99": "200 ms"}).evaluate().holds
+    assert plan.replace(**{"requests.app.p99": "500 ms"}).evaluate().holds
+
+
 def test_a_pool_whose_calls_take_no_time_can_be_simulated(tmp_path):
     plan = observed_store(tmp_path, app=({"rate": 100}, 2), feed=({"rate": 700}, 17))
     system = plan.replace(**{"requests.app.calls": [{"to": "db", "latency": 0}]}).system

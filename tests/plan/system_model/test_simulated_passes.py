@@ -153,9 +153,10 @@ def simulate_as(monkeypatch, low, estimate, *, grows=False):
 
 
 @pytest.mark.parametrize(
-    ("target", "low", "holds"), [(1.02, 1.08, True), (1.02, 1.12, False), (1.3, 1.25, True), (1.3, 1.35, False)]
+    ("target", "low", "holds"),
+    [(1.02, 1.08, True), (1.02, 1.12, False), (1.3, 1.25, False), (1.3, 1.35, False), (1.55, 1.25, True)],
 )
-def test_the_lower_end_must_exceed_the_target_and_the_model_by_a_tenth(monkeypatch, target, low, holds):
+def test_the_estimate_decides_if_its_lower_end_exceeds_the_model_by_a_tenth(monkeypatch, target, low, holds):
     modelled = modelled_p99(modest())
     simulate_as(monkeypatch, low * modelled, 1.5 * modelled)
     assert modest(f"{target * modelled} s").evaluate().holds == holds

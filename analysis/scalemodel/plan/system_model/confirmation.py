@@ -215,8 +215,8 @@ def _simulated(state: SystemState, targets: Sequence[Target], compared_with: Sys
                 exceeds_model = low > MIN_MODEL_ERROR * modelled  # a stable queue grows too, from empty to that length
                 if math.isinf(low) or (grows and exceeds_model):
                     return _Finding({}, state.busiest, [])
-                if not target.allows(low) and exceeds_model and modelled:
-                    seconds = estimate if math.isfinite(estimate) else low
+                seconds = estimate if math.isfinite(estimate) else low
+                if not target.allows(seconds) and exceeds_model and modelled:
                     ratios[target] = max(ratios.get(target, 1.0), seconds / modelled)
     return _Finding(ratios, "", unconfirmed)
 
