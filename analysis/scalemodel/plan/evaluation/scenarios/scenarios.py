@@ -15,7 +15,7 @@ from typing import Any
 import numpy as np
 
 from ...._base import check as _check
-from ...._base.arrays import Floats
+from ...._base.arrays import Floats, Ints
 from ...._planner.headroom import highest
 from ....capacity import MOST_TIMES
 from ....errors import InputError
@@ -27,6 +27,7 @@ from ...cluster_model.checks.situations import situations
 from ...cluster_model.checks.targets import Targets
 from ...cluster_model.design.connections import CONNECTIONS
 from ...cluster_model.design.design import Design
+from ...cluster_model.design.search_space import Space, choose
 from ...cluster_model.moves.machine_loads import MachineLoads
 from ...cluster_model.moves.sizes import min_valid_size
 from ...cluster_model.state.resources import PER_NODE_QUOTAS, RATE_QUOTAS, stored_bytes
@@ -226,11 +227,14 @@ class Scenarios:
         """The stated and the implicit targets of each sampled plan."""
         return [MeasuredCluster(_model_of(plan), plan.targets).limits for plan in self.samples.plans]
 
-    def designs(self) -> list[Design]:
-        """Return the design of each sampled plan. Equal designs are one object, which keeps its caches."""
-        designs: dict[Design, Design] = {}
+    def designs(self, **parts: Any) -> list[Design]:
+        """Return the design of each sampled plan, with some other parts.
+
+        Equal designs are one object, which keeps its caches.
+        """
         plans = self.samples.plans
-        return [_with_usable_cache(designs.setdefault(plan.design, plan.design), plan.workload) for plan in plans]
+        designs = {plan.design: choose(plan.design, **parts) if parts else plan.design for plan in plans}
+        return [_with_usable_cache(designs[plan.design], plan.workload) for plan in plans]
 
     def models(self, designs: Sequence[Design], event: str = "") -> list[Model]:
         """Return the design of each sampled plan under its workload, with the data at an event."""
@@ -420,6 +424,54 @@ class Scenarios:
         costs = [_model_of(sample).cost or 0.0 for sample in samples.plans]
         budgets = [max(sample.targets.cost or 0.0, 1e-300) for sample in samples.plans]
         return samples.interpolate(np.divide(costs, budgets))
+
+
+@dataclass(frozen=True, eq=False)
+class ScenarioScreen:
+    """All machines of a space in the scenarios, of which a design must pass the share `confidence`.
+
+    The medians give only a weak bound of a design's size, and the verdict on one design in all scenarios takes seconds.
+    """
+
+    scenarios: Scenarios
+    confidence: float
+    space: Space
+
+    @cached_property
+    def _loads(self) -> list[MachineLoads]:
+        """The machines in each sampled plan."""
+        space = self.space
+        return [
+            MachineLoads.of([plan.design.on_machine(name, space.prices) for name in space.machine or ()], plan.workload)
+            for plan in self.scenarios.samples.plans
+        ]
+
+    def use(self, layout: Design, machines: Ints, disks: Floats) -> Floats:
+        """Return the share of the utilisation or disk limit that a layout uses at the confidence, on some machines.
+
+        The `machines` are positions in the space, and `disks` are the usable bytes of all its machines.
+        """
+        scenarios = self.scenarios
+        # With a TTL, the hits depend on the rate. An uncertain cache is not the same in each sampled plan.
+        if layout.cache and (layout.cache.ttl < math.inf or any(key.startswith("cache.") for key in scenarios.drawn)):
+            return np.zeros(len(machines))
+        parts = {name: getattr(layout, name) for name in self.space.choices if name != "machine"}
+        designs = with_nodes(scenarios.designs(**parts), layout.nodes)
+        disk_use = scenarios.disk(replace(layout, disk=REFERENCE_DISK / layout.placing.usable_share))
+        use = np.outer(REFERENCE_DISK / disks[machines], np.nan_to_num(disk_use, posinf=0.0))  # infinite if unknown
+        for (lost, event), rates in scenarios.rates(layout).items():
+            resource_uses = []
+            disk_uses = []
+            for model, all_loads, limits in zip(
+                scenarios.models(designs, event), self._loads, scenarios.limits, strict=True
+            ):
+                loads = all_loads.only(machines)
+                state = model.under(1 / (limits.utilisation or 1.0), lost)
+                resource_uses.append(loads.by_resource(state, limits.confidence or 0.5))
+                if scenarios.page_cache_varies:
+                    disk_uses.append(loads.disk_use(state, limits.confidence or 0.5))
+            use = np.maximum(use, rates * busiest_resource(scenarios.samples, resource_uses, disk_uses))
+        return np.quantile(use, self.confidence * (1 - 1e-9), axis=1, method="inverted_cdf")
 
 
 def _names_in(mappings: Iterable[Mapping[str, Any]]) -> list[str]:

@@ -1,0 +1,48 @@
+"""With uncertain inputs, a search screens all machines in the scenarios, and judges only those that can be the best."""
+
+import pytest
+
+from scalemodel.plan import Plan, optimize_robust
+from scalemodel.plan.search.designs.sizing import Sizer
+
+MACHINES = ["i4i.large", "i4i.xlarge", "m6g.large", "m7a.xlarge", "c7a.2xlarge", "r6g.large"]
+
+
+def plan_on(machines):
+    return Plan.of(
+        system="cassandra",
+        workload={"rate": 10_000, "objects": 10**7, "object_bytes": 1000},
+        cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge", "capacity": {"p5": 3000, "p50": 9000, "p95": 12_000}},
+        explore={"machine": machines},
+    )
+
+
+def test_only_the_best_machine_is_judged_in_all_scenarios(monkeypatch):
+    judged_machines = []
+    judged = Sizer.judged
+
+    def recorded(sizer, draft):
+        judged_machines.append(draft.sized_for.design.machine)
+        return judged(sizer, draft)
+
+    monkeypatch.setattr(Sizer, "judged", recorded)
+    best = optimize_robust(plan_on(MACHINES), worlds=32)
+    assert judged_machines == [best.design.machine]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("confidence", [0.3, 0.95])
+def test_the_screen_keeps_the_cheapest_machine(confidence):
+    costs = [optimize_robust(plan_on([machine]), confidence, 32).cost for machine in MACHINES]
+    assert optimize_robust(plan_on(MACHINES), confidence, 32).cost == min(costs)
+
+
+def test_a_disk_target_without_data_fails_on_every_machine():
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": {"p5": 1000, "p50": 3000, "p95": 9000}},
+        cluster={"nodes": 6, "machine": "i4i.xlarge"},
+        targets={"disk": "60%"},
+        explore={"machine": ["i4i.large", "m6g.large"]},
+    )
+    assert not optimize_robust(plan, worlds=8).found
