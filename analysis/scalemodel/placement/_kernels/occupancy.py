@@ -4,7 +4,7 @@ import math
 
 import numpy as np
 
-from scalemodel._base.jit import kernel
+from scalemodel._base.jit import inlined, kernel
 from scalemodel._kernels.hashing import splitmix64
 
 NEVER = 1e-20  # probabilities and characteristic functions below this are left out
@@ -58,6 +58,12 @@ def touched(keys, shares):
     return out
 
 
+@inlined
+def _times(z, w):
+    """Multiply finite complex numbers. Numba's own product also handles infinities, which triples the time."""
+    return complex(z.real * w.real - z.imag * w.imag, z.real * w.imag + z.imag * w.real)
+
+
 @kernel
 def fullest(pmf, first, bins, balls, size):
     """Set ``out[i]`` to the density at `balls` of a sum of counts from `pmf`, each truncated above ``first + i``.
@@ -82,17 +88,17 @@ def fullest(pmf, first, bins, balls, size):
         largest = 0.0
         for j in range(begin, len(pmf)):
             total += pmf[j] * wave
-            wave *= turn
+            wave = _times(wave, turn)
             if j >= first:
                 power = complex(1.0, 0.0)
                 base = total
                 n = bins
                 while n:
                     if n & 1:
-                        power *= base
-                    base *= base
+                        power = _times(power, base)
+                    base = _times(base, base)
                     n >>= 1
-                out[j - first] += (power * back).real
+                out[j - first] += _times(power, back).real
                 largest = max(largest, abs(power.real) + abs(power.imag))
         quiet = quiet + 1 if largest < NEVER else 0
         if quiet == QUIET:
