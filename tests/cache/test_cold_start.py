@@ -38,8 +38,7 @@ def test_a_cache_of_all_objects_has_no_steady_origin_load():
 def test_a_partial_loss_has_a_proportional_effect():
     whole, part = (warm_up(Zipf(10_000, 1.0), 500, 1000, lost) for lost in (1.0, 0.25))
     assert part.hit_ratio(0.0) == pytest.approx(0.75 * whole.steady_hit_ratio)
-    assert part.extra_requests == pytest.approx(0.25 * whole.extra_requests)
-    assert whole.extra_requests == pytest.approx(1000, rel=1e-6)
+    assert whole.counts @ whole.hits == pytest.approx(1000, rel=1e-6)
     assert warm_up(Zipf(100, 1.0), 500, 1000).steady_hit_ratio == pytest.approx(1.0)
     assert warm_up(Zipf(10_000, 1.0), 500, 1000, 0.05).time_to(0.9) == 0.0
     assert whole.to_frame()["hit_ratio"].is_monotonic_increasing

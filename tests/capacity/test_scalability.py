@@ -13,7 +13,7 @@ from reference import scalability as reference
 from scipy.optimize import curve_fit
 from scipy.stats import t as student
 
-from scalemodel.capacity.scalability import USL, fit_usl
+from scalemodel.capacity.scalability import USL, _peak_load, _peak_throughput, fit_usl
 from scalemodel.streams import stream
 
 SDM = [1, 18, 36, 72, 108, 144, 216], [64.9, 995.9, 1652.4, 1853.2, 1828.9, 1775.0, 1702.2]
@@ -21,12 +21,20 @@ RAYTRACER = [1, 4, 8, 12, 16, 20, 24, 28, 32, 48, 64], [20, 78, 130, 170, 190, 2
 NAMES = ("alpha", "beta", "gamma", "peak_load", "peak_throughput")
 
 
+def intervals_of(fit):
+    """The range of each figure over the models on the boundary of the confidence region."""
+    alpha, beta, gamma = fit.alike.T
+    figures = {"alpha": alpha, "beta": beta, "gamma": gamma}
+    figures |= {"peak_load": _peak_load(alpha, beta), "peak_throughput": _peak_throughput(alpha, beta, gamma)}
+    return {name: (values.min(), values.max()) for name, values in figures.items()}
+
+
 def test_spec_sdm_is_fitted_as_published():
     fit = fit_usl(*SDM)
     assert (fit.alpha, fit.gamma, fit.peak_load) == pytest.approx((0.0277285, 89.9952330, 96.51956), rel=1e-6)
     assert fit.beta == pytest.approx(0.0001044, abs=5e-8)
     assert round(fit.peak_throughput) == 1884
-    assert math.sqrt(fit.residual_squares / 4) == pytest.approx(82.8, abs=0.05)
+    assert math.sqrt(((fit.throughput(fit.loads) - fit.measured) ** 2).sum() / 4) == pytest.approx(82.8, abs=0.05)
     table = fit.to_frame()
     assert table["throughput"].round().tolist() == [90, 1078, 1541, 1850, 1879, 1822, 1646]
     share = np.array(SDM[1]) / fit.gamma / SDM[0]
@@ -42,12 +50,12 @@ def test_the_start_of_the_ray_tracer_is_fitted_as_published():
 def test_the_whole_ray_tracer_ends_at_amdahls_law():
     fit = fit_usl(*RAYTRACER)
     assert fit.beta == 0
-    assert fit.peak_load == math.inf == fit.intervals["peak_load"][1]
+    assert fit.peak_load == math.inf == intervals_of(fit)["peak_load"][1]
     assert fit.peak_throughput == pytest.approx(fit.gamma / fit.alpha)
     amdahl, _ = curve_fit(lambda n, alpha, gamma: gamma * n / (1 + alpha * (n - 1)), *RAYTRACER, p0=(0.05, 20))
     assert (fit.alpha, fit.gamma) == pytest.approx(tuple(amdahl), rel=1e-5)
     assert fit.title == "No peak within the 64 nodes measured; beyond 7, each adds less than half as much as the first"
-    low, high = fit.intervals["beta"]
+    low, high = intervals_of(fit)["beta"]
     assert low == 0 < high < 0.001
 
 
@@ -57,7 +65,7 @@ def test_exact_measurements_give_the_law_back():
     fit = fit_usl(loads, law.throughput(loads))
     assert (fit.alpha, fit.beta, fit.gamma) == pytest.approx((0.02, 0.02, 1.0), rel=1e-9)
     for name in NAMES:
-        assert fit.intervals[name] == pytest.approx([getattr(law, name)] * 2, rel=1e-6)
+        assert intervals_of(fit)[name] == pytest.approx([getattr(law, name)] * 2, rel=1e-6)
     straight = fit_usl([1, 2, 4, 8], [10, 20, 40, 80])
     assert (straight.alpha, straight.beta) == (0, 0)
     assert straight.title == snapshot("Throughput scales linearly with the number of nodes")
@@ -67,7 +75,7 @@ def test_fit_is_a_local_minimum_of_the_squared_error():
     fit = fit_usl(*SDM)
     loads, measured = map(np.array, SDM)
     least = reference.squares(loads, measured, fit.alpha, fit.beta)
-    assert fit.residual_squares == pytest.approx(least, rel=1e-12)
+    assert ((fit.throughput(fit.loads) - fit.measured) ** 2).sum() == pytest.approx(least, rel=1e-12)
     for alpha in (1 - 1e-3, 1, 1 + 1e-3):
         for beta in (1 - 1e-3, 1, 1 + 1e-3):
             assert reference.squares(loads, measured, alpha * fit.alpha, beta * fit.beta) >= least * (1 - 1e-12)
@@ -76,9 +84,9 @@ def test_fit_is_a_local_minimum_of_the_squared_error():
 @pytest.mark.parametrize("name", ["alpha", "beta", "peak_load"])
 def test_intervals_are_those_of_the_slow_search(name):
     fit = fit_usl(*SDM)
-    most = fit.residual_squares * (1 + student.ppf(0.975, 4) ** 2 / 4)
+    most = ((fit.throughput(fit.loads) - fit.measured) ** 2).sum() * (1 + student.ppf(0.975, 4) ** 2 / 4)
     slow = reference.interval(*SDM, name, getattr(fit, name), most)
-    assert fit.intervals[name] == pytest.approx(slow, rel=5e-3)
+    assert intervals_of(fit)[name] == pytest.approx(slow, rel=5e-3)
 
 
 @pytest.mark.weekly
@@ -88,7 +96,7 @@ def test_intervals_hold_the_truth_in_95_of_100_load_tests():
     held = dict.fromkeys(NAMES, 0)
     for _ in range(runs):
         noise = 20 * random.standard_normal(len(SDM[0]))
-        intervals = fit_usl(SDM[0], law.throughput(SDM[0]) + noise).intervals
+        intervals = intervals_of(fit_usl(SDM[0], law.throughput(SDM[0]) + noise))
         for name, (low, high) in intervals.items():
             held[name] += low <= getattr(law, name) <= high
     assert all(0.93 <= count / runs <= 0.97 for count in held.values()), held

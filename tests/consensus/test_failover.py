@@ -90,7 +90,7 @@ def test_swim_by_simulation(members):
 def test_swim_of_the_paper():
     # section 3.1: e / (e - 1) periods; the false positives of one probe with k helpers
     watch = Swim(10**6, 1.0, 0.5, 3, network=0.0, loss=0.05)
-    assert watch.expected_first_probe == pytest.approx(math.e / (math.e - 1), rel=1e-5)
+    assert watch.period / watch.probed == pytest.approx(math.e / (math.e - 1), rel=1e-5)
     assert watch.unanswered == pytest.approx((1 - 0.95**2) * (1 - 0.95**4) ** 3)
     assert watch.suspicion_time == pytest.approx(4 * 6)
     assert Swim(100, suspicion=0.0).mistake_rate == Swim(100, suspicion=0.0).suspicion_rate

@@ -105,7 +105,7 @@ def test_false_positives_of_swim():
     """A direct probe takes two messages within 0.5 s, and each of two indirect ones four within 1.5 s."""
     swim = Swim(4, 2.0, 0.5, 2, Exponential(0.3), 0.1, suspicion=3.0)
     unanswered = (1 - 0.81 * stats.gamma.cdf(0.5 / 0.3, 2)) * (1 - 0.81**2 * stats.gamma.cdf(5, 4)) ** 2
-    assert swim.expected_first_probe == pytest.approx(2 * 27 / 19)
+    assert swim.period / swim.probed == pytest.approx(2 * 27 / 19)
     assert swim.mistake_rate == pytest.approx(unanswered / 2 * (8 / 27 + 19 / 27 * unanswered) ** 3)
 
 

@@ -181,7 +181,7 @@ def test_units_of_extra_loads(seed):
         trip = log + log
         limits = [time(count) for count in range(6, 16)]
         return [
-            [[timeout(trip, limit).failure_probability, retry(trip, limit, 3).extra_load] for limit in limits],
+            [[trip.sf(limit), retry(trip, limit, 3).extra_load] for limit in limits],
             hedge_curve(trip, limits).extra_load,
             hedged(trip, time(draw())).extra_load,
             optimal_hedge(trip, 0.1).delay / unit,

@@ -386,7 +386,6 @@ ROUTES = {
     ],
     "shuffled shards": lambda n: [
         pl.ShuffleSharding(20, n).overlap(),
-        pl.ShuffleSharding(20, n).lost_to(n),
     ],
 }
 

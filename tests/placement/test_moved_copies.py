@@ -13,6 +13,7 @@ from scalemodel.placement import (
     moved_ranges,
     movement,
 )
+from scalemodel.placement.rebalancing import moved_copies
 from scalemodel.placement.schemes import leaders
 
 TABLETS = Tablets(range(96), reads=[1.0] * 96, bytes=[1.0] * 96, order="key").even(24)
@@ -51,9 +52,9 @@ def test_a_change_of_one_node_has_only_one_pairing():
 
 def test_a_table_transfers_within_zones():
     before, after = (PartitionTable(Topology.grid(n, zones=3), 64, replicas=3, spread="zone") for n in (6, 12))
-    transfers = before.transfers(after)
-    assert len(transfers) > 64
-    assert transfers["source"].str[0].equals(transfers["destination"].str[0])
+    rows, endpoints = moved_copies(before, after, before.table, after.table, "zone")
+    assert len(rows) > 64
+    assert [name[0] for name in endpoints["source"]] == [name[0] for name in endpoints["destination"]]
 
 
 def test_compare_measures_a_table_with_its_replicas():

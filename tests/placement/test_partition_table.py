@@ -5,6 +5,7 @@ import pickle
 from fractions import Fraction
 
 import numpy as np
+import pandas as pd
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -12,11 +13,18 @@ from reference import partition_table as reference
 from scipy.optimize import linprog
 
 from scalemodel.placement import PartitionTable, Topology, balance, movement, neighbours, restore
+from scalemodel.placement.rebalancing import moved_copies
 from scalemodel.placement.schemes import partition_table
 from scalemodel.placement.schemes.apportion import apportion, water_fill
 from scalemodel.streams import random_keys
 
 weights = st.one_of(st.sampled_from([1.0, 1.0, 2.0, 0.5]), st.floats(0.01, 30))
+
+
+def transfers(before, after):
+    """The partition, the source and the destination of each part that moves."""
+    rows, endpoints = moved_copies(before, after, before.table, after.table, before.spread)
+    return pd.DataFrame({"partition": rows} | endpoints)
 
 
 @st.composite
@@ -165,7 +173,7 @@ def test_changes_keep_a_table_sound_and_move_as_little_as_can_be(cluster, partit
                 raise
             continue
         assert is_sound(after)
-        moves = len(table.transfers(after))
+        moves = len(transfers(table, after))
         assert moves == reference.fewest_moves(*unmoved(table, after)) >= least_by_counts(table, after)
         table = after
 
@@ -214,28 +222,28 @@ def test_many_nodes_come_and_go_at_once():
         after,
     ):
         before, one_by_one = one_by_one, one_by_one.rebalance(each)
-        moves += len(before.transfers(one_by_one))
-    assert len(table.transfers(at_once)) <= len(table.transfers(one_by_one)) < moves
-    assert table.rebalance(topology).transfers(table).empty
+        moves += len(transfers(before, one_by_one))
+    assert len(transfers(table, at_once)) <= len(transfers(table, one_by_one)) < moves
+    assert transfers(table.rebalance(topology), table).empty
 
 
 def test_transfers_lead_from_one_table_to_the_other():
     table = PartitionTable(Topology.grid(12, zones=4), 200, spread="zone")
     after = table.rebalance(table.topology.remove("b-2").add("new", 3.0, zone="c"))
     rows = [{table.nodes[i] for i in row} for row in table.table]
-    for partition, source, destination in table.transfers(after).itertuples(index=False):
+    for partition, source, destination in transfers(table, after).itertuples(index=False):
         rows[partition].remove(source)
         assert destination not in rows[partition]
         rows[partition].add(destination)
     assert rows == [{after.nodes[i] for i in row} for row in after.table]
-    assert table.transfers(after)["partition"].is_monotonic_increasing
+    assert transfers(table, after)["partition"].is_monotonic_increasing
 
 
 def test_later_changes_move_other_partitions():
     table = PartitionTable(20, 2**10)
     first = table.add("x")
     second = first.add("y")
-    moved = [set(a.transfers(b)["partition"]) for a, b in ((table, first), (first, second))]
+    moved = [set(transfers(a, b)["partition"]) for a, b in ((table, first), (first, second))]
     by_chance = len(moved[0]) * len(moved[1]) / 2**10
     assert len(moved[0] & moved[1]) < 2 * by_chance
 
@@ -298,7 +306,7 @@ def test_the_figures_of_swifts_builder():
         table = PartitionTable(40, 2**power)
         grown = table.add("n40")
         assert 100 * table.deviation <= percent
-        assert len(table.transfers(grown)) <= moves
+        assert len(transfers(table, grown)) <= moves
         assert 100 * grown.deviation <= 100 / (3 * 2**power / 41)
         assert balance(table).peak_to_mean <= 1 + 40 / 2**power
 
@@ -356,7 +364,7 @@ def test_swifts_builder_is_not_more_even(swift_and_ours):
 def test_swifts_builder_does_not_move_less(swift_and_ours):
     ((before, _), (after, _)), (table, grown), _ = swift_and_ours
     its_moves = sum(len(set(new) - set(old)) for old, new in zip(before.tolist(), after.tolist(), strict=True))
-    assert len(table.transfers(grown)) <= its_moves
+    assert len(transfers(table, grown)) <= its_moves
 
 
 def test_a_table_that_swift_drew_is_taken_over(swift_and_ours):
@@ -365,7 +373,7 @@ def test_a_table_that_swift_drew_is_taken_over(swift_and_ours):
     assert np.array_equal(taken.table, its_table)
     after = taken.rebalance(grown.topology)
     assert is_sound(after)
-    assert len(taken.transfers(after)) == least_by_counts(taken, after)
+    assert len(transfers(taken, after)) == least_by_counts(taken, after)
 
 
 # --- equality, state, bad input ---------------------------------------------------------------------------------------
@@ -427,10 +435,6 @@ TWO_ZONES = Topology.grid(4, zones=2)
         ),
         (lambda: PartitionTable(3, 8).reweight("n9", 1), "unknown node 'n9'"),
         (lambda: PartitionTable(3, 8).reweight("n1", -1), r"weights must be finite and positive \(got -1\)"),
-        (
-            lambda: PartitionTable(3, 8).transfers(PartitionTable(3, 9)),
-            r"both tables must have the same size \(got 8 partitions x 3 replicas and 9 x 3\)",
-        ),
         (
             lambda: PartitionTable(3, 2, 2, table=np.array([[0, 1]])),
             r"table must have shape \(2, 2\), for 2 partitions with 2 replicas \(got \(1, 2\)\)",

@@ -7,6 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from reference import shuffle_sharding as reference
+from scipy.stats import hypergeom
 
 from scalemodel.placement import ShuffleSharding, Topology
 
@@ -44,7 +45,7 @@ def test_eight_workers():
     # Amazon Builders' Library: "28 unique combinations", "1/28th"
     sharding = ShuffleSharding(8, 2)
     assert sharding.combinations == 28
-    assert sharding.fully_hit == pytest.approx(1 / 28)
+    assert sharding.overlap()[-1] == pytest.approx(1 / 28)
 
 
 def test_route_53s_name_servers():
@@ -54,7 +55,7 @@ def test_route_53s_name_servers():
 
 def test_a_hundred_workers():
     # AWS Well-Architected lab on fault isolation: 5 of 100 workers, one failed shard harms 0.0000013% of customers
-    assert 100 * ShuffleSharding(100, 5).fully_hit == pytest.approx(0.0000013, abs=5e-8)
+    assert 100 * ShuffleSharding(100, 5).overlap()[-1] == pytest.approx(0.0000013, abs=5e-8)
 
 
 def test_mimirs_ingesters():
@@ -104,9 +105,7 @@ def test_adding_a_node_changes_at_most_one_node_per_shard():
 @pytest.mark.parametrize("spread", [None, "zone"])
 def test_nodes_that_fail_at_random(failed, spread):
     sharding = ShuffleSharding(Topology.grid(12, zones=3), 4, spread)
-    law = sharding.lost_to(failed)
-    assert law.sum() == pytest.approx(1)
-    assert (np.arange(5) * law).sum() == pytest.approx(4 * failed / 12)
+    law = hypergeom.pmf(range(5), 12, 4, failed)
     shards = sharding.shards(TENANTS)
     generator = np.random.default_rng(5)
     lost = [np.isin(shards, generator.choice(12, failed, False)).sum(axis=1) for _ in range(100)]
@@ -129,7 +128,6 @@ def test_nodes_that_fail_at_random(failed, spread):
             "ShuffleSharding does not support different node weights; use nodes of equal weight",
         ),
         (lambda: ShuffleSharding(8, 2, seed=-1), r"seed must .*got -1"),
-        (lambda: ShuffleSharding(8, 2).lost_to(9), r"failed must be an integer from 0 to 8 \(got 9\)"),
     ],
 )
 def test_bad_input(call, says):
@@ -158,7 +156,7 @@ def test_the_table_of_kubernetes(hand, queues, published):
     sharding = ShuffleSharding(queues, hand)
     transitions = np.zeros((hand + 1, hand + 1))  # between the numbers of uncovered queues
     for uncovered in range(hand + 1):
-        transitions[uncovered, : uncovered + 1] = sharding.lost_to(uncovered)[uncovered::-1]
+        transitions[uncovered, : uncovered + 1] = hypergeom.pmf(range(uncovered, -1, -1), queues, hand, uncovered)
     chances = [np.linalg.matrix_power(transitions, flows)[hand, 0] for flows in (1, 4, 16)]
     assert chances == pytest.approx(published, rel=1e-9, abs=0)
-    assert sharding.fully_hit == pytest.approx(published[0], rel=1e-9, abs=0)
+    assert sharding.overlap()[-1] == pytest.approx(published[0], rel=1e-9, abs=0)

@@ -30,7 +30,6 @@ def enumerated(request_lost, response_lost, retries):
         chance["twice"] += weight * (executions >= 2)
         chance["never"] += weight * (executions == 0)
         chance["unanswered"] += weight * ("heard" not in fates)
-        chance["executions"] += weight * executions
         chance["attempts"] += weight * until
     return chance
 
@@ -47,7 +46,7 @@ def test_known_figures():
     """One in twenty is duplicated at 5% lost each way; simulated elsewhere as 0.05006."""
     call = Delivery(0.05, 0.05, retries=5)
     assert call.twice == pytest.approx(0.0499999, abs=5e-8)
-    assert call.executions == pytest.approx(1.0526307, abs=5e-8)
+    assert call.attempts * (1 - call.request_lost) == pytest.approx(1.0526307, abs=5e-8)
     assert 1 - call.unanswered == pytest.approx(0.99999914, abs=5e-9)
     assert call.to_frame().twice.is_monotonic_increasing
     assert call.title == "With 5 retries, 5% of calls are duplicated and under 0.0001% are never executed"
@@ -55,7 +54,7 @@ def test_known_figures():
 
 def test_keys_outlive_the_last_retry():
     assert key_lifetime(1.0, []) == 0
-    assert key_lifetime(2.0, [1.0, 2.0], travel=5.0) == 12
+    assert key_lifetime(2.0, [1.0, 2.0]) == 7
 
 
 @pytest.fixture(params=["memory", "sqlite", "redis"])

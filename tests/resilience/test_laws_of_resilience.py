@@ -52,7 +52,7 @@ def retries(draw, time, unit):
     contention = resilience.contended_writes(5, backoff, Exponential(unit), runs=2)
     return [
         resilience.critical_load(policy, 1 / unit, 1),
-        resilience.key_lifetime(time(draw()), [time(draw())] * 2, time(1)) / unit,
+        resilience.key_lifetime(time(draw()), [time(draw())] * 2) / unit,
         resilience.learned_hedge(Exponential(5 * unit), start=time(draw()), updates=1).laws[-1].delay / unit,
         contention.seconds / unit,
     ]

@@ -159,11 +159,6 @@ class WarmUp(Shown):
         return 0.0 if self.fill_time == math.inf else max(1 - self.steady_hit_ratio, 0.0)
 
     @property
-    def extra_requests(self) -> float:
-        """Number of objects fetched to fill the cache again. A warm cache would have missed some of them too."""
-        return float(self.lost * (self.counts @ self.hits))
-
-    @property
     def title(self) -> str:
         """One-line summary."""
         loss_text = f"{format_share(self.lost)} of the cache lost"

@@ -2,7 +2,6 @@
 
 import math
 from dataclasses import dataclass, field
-from functools import cached_property
 from typing import Any
 
 import numpy as np
@@ -171,26 +170,10 @@ class USLFit(USL):
     measured: Floats = field(repr=False, kw_only=True)
     alike: Floats = field(repr=False, kw_only=True)
 
-    @cached_property
-    def intervals(self) -> dict[str, tuple[float, float]]:
-        """The 95% intervals of alpha, beta, gamma, peak_load and peak_throughput, by profile likelihood."""
-        parameters = self.alike.T
-        estimates_by_name = dict(zip(("alpha", "beta", "gamma"), parameters, strict=True))
-        estimates_by_name |= {
-            "peak_load": _peak_load(*parameters[:2]),
-            "peak_throughput": _peak_throughput(*parameters),
-        }
-        return {name: (float(estimates.min()), float(estimates.max())) for name, estimates in estimates_by_name.items()}
-
     def interval(self, load: ArrayLike) -> tuple[Floats, Floats]:
         """Return the ends of the 95% interval of the mean throughput at each load."""
         throughputs = _throughput(_checked_loads(load)[..., None], *self.alike.T)
         return throughputs.min(axis=-1), throughputs.max(axis=-1)
-
-    @property
-    def residual_squares(self) -> float:
-        """The sum of squared differences between measured and fitted throughput."""
-        return float(((self.throughput(self.loads) - self.measured) ** 2).sum())
 
     @property
     def most_measured(self) -> float:
@@ -246,9 +229,8 @@ def fit_usl(load: ArrayLike, throughput: ArrayLike, *, unit: str = "nodes") -> U
     >>> fit = fit_usl([1, 18, 36, 72, 108, 144, 216], [64.9, 995.9, 1652.4, 1853.2, 1828.9, 1775.0, 1702.2])
     >>> print(fit.title)
     Throughput peaks at 97 nodes; beyond 14, each adds less than half as much as the first
-    >>> low, high = fit.intervals["peak_load"]
-    >>> f"peak at {fit.peak_load:.1f}, 95% interval {low:.0f} to {high:.0f}"
-    'peak at 96.5, 95% interval 78 to 157'
+    >>> round(fit.peak_load, 1)
+    96.5
 
     Notes
     -----

@@ -266,8 +266,8 @@ class Swim(FailureDetector):
 
     Examples
     --------
-    >>> round(Swim(100, period=1.0, timeout=0.5).expected_first_probe, 3)
-    1.577
+    >>> round(Swim(100, period=1.0, timeout=0.5).probed, 3)
+    0.634
 
     References
     ----------
@@ -332,11 +332,6 @@ class Swim(FailureDetector):
         """The probability that some member probes a given one within a period: 1 - 1/e for many members."""
         peers = self.members - 1
         return -math.expm1(peers * math.log1p(-1 / peers)) if peers > 1 else 1.0
-
-    @property
-    def expected_first_probe(self) -> float:
-        """Expected seconds from a failure to the end of the period that first probes the member."""
-        return self.period / self.probed
 
     @cached_property
     def unanswered(self) -> float:

@@ -28,8 +28,6 @@ class Delivery(Shown):
     >>> call = Delivery(request_lost=0.05, response_lost=0.05, retries=5)
     >>> f"{call.twice:.7f}, {call.never:.1e}, {call.unanswered:.1e}"
     '0.0499999, 1.6e-08, 8.6e-07'
-    >>> round(call.executions, 7)
-    1.0526307
     """
 
     request_lost: float
@@ -63,11 +61,6 @@ class Delivery(Shown):
         return self._attempt_failure_probability ** (self.retries + 1)
 
     @property
-    def executions(self) -> float:
-        """The mean number of times that the call is executed without idempotency keys."""
-        return self.attempts * (1 - self.request_lost)
-
-    @property
     def attempts(self) -> float:
         """The mean number of requests."""
         return sum(self._attempt_failure_probability**i for i in range(self.retries + 1))
@@ -91,11 +84,11 @@ class Delivery(Shown):
         return pd.DataFrame({name: getattr(call, name) for name in column_names} for call in calls)
 
 
-def key_lifetime(timeout: float, waits: Sequence[float], travel: float = 0.0) -> float:
+def key_lifetime(timeout: float, waits: Sequence[float]) -> float:
     """Return the minimum retention time of an idempotency key, in seconds.
 
-    This is the longest time between the arrival of the first and the last request. With a shorter retention time,
-    duplicates can occur again.
+    This is the longest time between sending the first and the last request. Add the longest transit time of a request,
+    including queues and proxies. With a shorter retention time, duplicates can occur again.
 
     Parameters
     ----------
@@ -104,16 +97,14 @@ def key_lifetime(timeout: float, waits: Sequence[float], travel: float = 0.0) ->
     waits : sequence of float
         The longest backoff before each retry in seconds; with jitter, use the upper bounds. Include retries by users
         and redeliveries from queues.
-    travel : float
-        The longest transit time of a request in seconds, including queues and proxies that retry it.
 
     Examples
     --------
-    Five retries after at most 0.1, 0.2, 0.4, 0.8 and 1.6 s, and a queue that holds a request for up to a minute:
+    Five retries after at most 0.1, 0.2, 0.4, 0.8 and 1.6 s:
 
-    >>> round(key_lifetime(timeout=1.0, waits=[0.1, 0.2, 0.4, 0.8, 1.6], travel=60.0), 3)
-    68.1
+    >>> round(key_lifetime(timeout=1.0, waits=[0.1, 0.2, 0.4, 0.8, 1.6]), 3)
+    8.1
     """
     attempt_timeout = _check.duration(timeout, "the timeout of a call")
     pauses = [_check.duration(wait, "the backoff before a retry") for wait in waits]
-    return sum(pauses) + attempt_timeout * len(pauses) + _check.duration(travel, "the transit time")
+    return sum(pauses) + attempt_timeout * len(pauses)

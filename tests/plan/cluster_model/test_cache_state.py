@@ -72,7 +72,7 @@ def test_an_observed_cache_refills_by_one_object_per_miss():
     """From a quarter of its size on, a share r of the cache misses with 0.4^(r^0.2)."""
     model = round_model(cache=CACHE, observed={"rate": 10_000, "nodes": 6, "hits": 0.6, "cache": CACHE})
     warm_up = refill(model.under(30_000), model.under(30_000, cold=True), lost=0.25)
-    assert warm_up.extra_requests == pytest.approx(5e7)
+    assert warm_up.lost * warm_up.size == pytest.approx(5e7)
     shares = (np.arange(10_000) + 0.5) / 20_000
     powers = np.where(shares < 0.25, 0.25**0.2 * np.sqrt(4 * shares), shares**0.2)
     seconds_until_half_full = 1e8 * np.mean(1 / (21_000 * 0.4**powers))

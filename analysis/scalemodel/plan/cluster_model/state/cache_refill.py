@@ -38,11 +38,6 @@ class _ObservedWarmUp(WarmUp):
         along_curve = np.interp(filling_times, self._times, self._hit_ratios)
         return np.maximum(along_curve, super()._refilled_hit_ratio(filling_times))
 
-    @property
-    def extra_requests(self) -> float:
-        """Number of objects that are fetched again."""
-        return self.lost * self.size
-
 
 def _along_curve(warm_up: WarmUp, load: CacheLoad, observed: ObservedHits) -> WarmUp:
     """Return the refill of an observed cache. Each miss adds an object, and the hits follow the filled size."""
