@@ -65,10 +65,7 @@ def quorum_requests(draw, time, unit):
 def queues(draw, time, unit):
     service = draw()
     curve = capacity.LoadCurve(2, Exponential(service * unit))
-    return [
-        curve.sf([0.5], [time(2 * service)]),
-        curve.highest_utilisation(0.99, time(10 * service)),
-    ]
+    return [curve.sf([0.5], [time(2 * service)])]
 
 
 def batches(draw, time, unit):

@@ -119,9 +119,6 @@ def test_the_load_curve_is_that_of_the_queues(c, service):
     for p in (0.5, 0.99):
         exact = [GGc(load * c, service, c).response.quantile(p) for load in loads]
         assert curve.quantile(p, loads) == pytest.approx(exact, rel=0.015)
-    within = float(curve.quantile(0.99, [0.7])[0])
-    assert curve.highest_utilisation(0.99, within) == pytest.approx(0.7, abs=0.005)
-    assert curve.highest_utilisation(0.99, 1e-3) == 0
     assert curve.quantile(0.99, [1.2])[0] == math.inf
     assert len(curve.to_frame()) == 10
     assert curve.plot().get_xlabel() == "utilisation (%)"

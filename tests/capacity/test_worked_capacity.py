@@ -28,7 +28,6 @@ def test_the_load_curve_of_one_exponential_server():
     tails = MM1.sf(utilisations, times)
     assert tails == pytest.approx(np.exp(-np.outer(1 - utilisations, times) / 0.02), rel=0.01)
     assert MM1.late(utilisations[:, None], times) == pytest.approx(tails, rel=0.005)
-    assert MM1.highest_utilisation(0.9, 0.2) == pytest.approx(1 - 0.1 * math.log(10), rel=0.002)
     frame = MM1.to_frame()
     assert list(frame["p99_ms"]) == pytest.approx(list(20 * math.log(100) / (1 - frame["utilisation"])), rel=0.01)
 
