@@ -79,3 +79,15 @@ def test_replicas_that_serve_reads_leave_no_machine_for_too_many_writes():
     machines = [plan.design.on_machine(name) for name in ("m6g.2xlarge", "m7g.4xlarge")]
     assert Screen(machines, plan.workload, plan.targets).pop() is None
     assert Screen(machines, plan.replace(rate=20_000).workload, plan.targets).pop() is not None
+
+
+def test_the_reserved_memory_counts_once():
+    plan = Plan.of(
+        system="elasticache",
+        workload={"rate": 20_000, "objects": 50_000_000, "object_bytes": 1000},
+        cluster={"nodes": 6, "machine": "cache.r7g.large"},
+    )
+    machines = [plan.design.on_machine(name) for name in ("cache.r7g.large", "cache.r6g.large")]
+    best = Screen(machines, plan.workload, plan.targets).pop()
+    assert (best.design.machine, best.min_nodes) == ("cache.r6g.large", 12)
+    assert ClusterModel.of(best.design, plan.workload, plan.targets).minimal().design.nodes == 12
