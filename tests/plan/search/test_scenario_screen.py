@@ -46,3 +46,29 @@ def test_a_disk_target_without_data_fails_on_every_machine():
         explore={"machine": ["i4i.large", "m6g.large"]},
     )
     assert not optimize_robust(plan, worlds=8).found
+
+
+def plan_with_uncertain_disk(rate, nodes, disk, **tables):
+    return Plan.of(
+        system="cassandra",
+        workload={"rate": rate, "objects": 2 * 10**9, "object_bytes": 1000},
+        cluster={"nodes": nodes, "zones": 3, "machine": "i4i.xlarge", "disk": disk},
+        **tables,
+    )
+
+
+@pytest.mark.parametrize("rate", [3000, {"p5": 1500, "p50": 3000, "p95": 5400}])
+def test_a_smaller_machine_replaces_an_uncertain_disk(rate):
+    """An i4i.large has 468 GB, however much of an i4i.xlarge can be used. 21 of them cost less than 15 of those."""
+    disk = {"p5": "500 GB", "p50": "800 GB", "p95": "880 GB"}
+    plan = plan_with_uncertain_disk(rate, 12, disk, explore={"machine": ["i4i.large", "i4i.xlarge"]})
+    best = optimize_robust(plan, worlds=32)
+    assert (best.design.machine, best.design.nodes, best.probability) == ("i4i.large", 21, 1.0)
+    assert plan.replace(**best.change).design.disk == pytest.approx(468e9, rel=0.001)
+
+
+def test_an_option_may_replace_the_only_uncertain_input():
+    plan = plan_with_uncertain_disk(40_000, 3, {"p5": "680 GB", "p50": "800 GB", "p95": "880 GB"})
+    changes = [fix.change for fix in plan.evaluate()._decision.search.options]
+    assert any("cluster.disk" in change for change in changes)
+    assert all(plan.replace(**change).evaluate().holds for change in changes)

@@ -144,7 +144,10 @@ class ScenarioDecision(ClusterDecision):
     def _share_met(self, change: Change) -> float:
         """Return the share of the scenarios in which a change meets all targets, today or at the horizon if lower."""
         if (key := repr(change)) not in self._shares:
-            today = Scenarios.of(self.plan._varied(change), DEFAULT_SCENARIO_COUNT)
+            plan = self.plan._varied(change)
+            if not plan.uncertain:  # the confirmed change has replaced the last range
+                return 1.0
+            today = Scenarios.of(plan, DEFAULT_SCENARIO_COUNT)
             dates = (today, today.at_horizon()) if self.horizon else (today,)
             self._shares[key] = min(float((missed_targets(scenarios) == "").mean()) for scenarios in dates)
         return self._shares[key]

@@ -17,6 +17,9 @@ from .calibration import Calibration
 NODE_KEYS = ("pricing", "price", "vcpu", "disk", "memory", "network", "disk_bandwidth", "iops", "compression")
 """Keys of [cluster] that are fields of a `Node`."""
 
+MACHINE_KEYS = frozenset(f"cluster.{key}" for key in NODE_KEYS if key != "compression")
+"""Plan keys whose values another machine can replace."""
+
 MONTHS_PER_YEAR = 12.0
 
 MIN_WHOLE_SHARE = 0.97

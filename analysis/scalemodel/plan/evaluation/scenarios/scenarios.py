@@ -27,6 +27,7 @@ from ...cluster_model.checks.situations import situations
 from ...cluster_model.checks.targets import Targets
 from ...cluster_model.design.connections import CONNECTIONS
 from ...cluster_model.design.design import Design
+from ...cluster_model.design.node import MACHINE_KEYS
 from ...cluster_model.design.search_space import Space, choose
 from ...cluster_model.moves.machine_loads import MachineLoads
 from ...cluster_model.moves.sizes import min_valid_size
@@ -454,6 +455,8 @@ class ScenarioScreen:
         scenarios = self.scenarios
         # With a TTL, the hits depend on the rate. An uncertain cache is not the same in each sampled plan.
         if layout.cache and (layout.cache.ttl < math.inf or any(key.startswith("cache.") for key in scenarios.drawn)):
+            return np.zeros(len(machines))
+        if not MACHINE_KEYS.isdisjoint(scenarios.drawn):  # another machine can have other scenarios
             return np.zeros(len(machines))
         parts = {name: getattr(layout, name) for name in self.space.choices if name != "machine"}
         designs = with_nodes(scenarios.designs(**parts), layout.nodes)

@@ -17,6 +17,7 @@ from ...._planner.fix import Fix
 from ...._planner.interface import Change, Remedy, keys_of_remedies
 from ...._planner.sizing import resize
 from ....errors import InputError
+from ...cluster_model.design.node import MACHINE_KEYS
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...evaluation.decision import Decision
 from ...evaluation.estimates.confidence import DEFAULT_CONFIDENCE
@@ -148,15 +149,17 @@ class Sizer:
     def _completed(self, keys: Change) -> dict[str, Any]:
         """Return the keys that change the plan, with a confidence that is lower than the one that the plan requires.
 
-        An uncertain input keeps its range. The plan itself scales an uncertain capacity with the machine.
+        An uncertain input keeps its range, unless another machine replaces it. The plan itself scales an uncertain
+        capacity with the machine.
         """
         plan = self.plan
         if plan is None:
             return dict(keys)
+        kept_ranges = plan.uncertain.keys() - (MACHINE_KEYS if "cluster.machine" in keys else ())
         change = {
             key: value
             for key, value in keys.items()
-            if key not in plan.uncertain and not (key.endswith(".nodes") and value == plan.value(key))
+            if key not in kept_ranges and not (key.endswith(".nodes") and value == plan.value(key))
         }
         if self.sampling is not None and self.sampling.confidence < required_confidence(plan):
             change["targets.confidence"] = self.sampling.confidence
@@ -215,7 +218,7 @@ class Sizer:
         return replace(design, fix=replace(design.fix, grown_model=model), passes=design.verdict.holds)
 
     def _missed_by_scenario(self, plan: BaseDescription) -> MissedTargets | None:
-        return None if self.sampling is None else missed_targets(self.sampling.scenarios(plan))
+        return missed_targets(self.sampling.scenarios(plan)) if self.sampling and plan.uncertain else None
 
     def _design_of(self, draft: Fix[Any], plan: BaseDescription, missed: MissedTargets | None) -> SizedDesign:
         """Return the plan of a draft as a design. It passes if it is within its budget, once it is large enough."""
@@ -224,7 +227,8 @@ class Sizer:
         decision = verdict._decision
         fix = replace(draft, model=decision.planned, change=change, grown_model=decision.at_horizon)
         if self.sampling is None or missed is None:
-            return SizedDesign(fix, verdict, fix.is_within_budget, self.decision.calibrated)
+            certainty = self.sampling and float(verdict.holds)  # no uncertain input is left
+            return SizedDesign(fix, verdict, fix.is_within_budget, self.decision.calibrated, probability=certainty)
         probability = float((missed == "").mean())
         is_within_budget = fix.is_within_budget and probability >= self.sampling.confidence
         most_missed = str(mode(missed[missed != ""])) if probability < 1 else ""
