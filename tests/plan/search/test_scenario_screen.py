@@ -1,8 +1,10 @@
 """With uncertain inputs, a search screens all machines in the scenarios, and judges only those that can be the best."""
 
+import numpy as np
 import pytest
 
 from scalemodel.plan import Plan, optimize_robust
+from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios, ScenarioScreen
 from scalemodel.plan.search.designs.sizing import Sizer
 
 MACHINES = ["i4i.large", "i4i.xlarge", "m6g.large", "m7a.xlarge", "c7a.2xlarge", "r6g.large"]
@@ -72,3 +74,28 @@ def test_an_option_may_replace_the_only_uncertain_input():
     changes = [fix.change for fix in plan.evaluate()._decision.search.options]
     assert any("cluster.disk" in change for change in changes)
     assert all(plan.replace(**change).evaluate().holds for change in changes)
+
+
+def screened_use(plan, confidence):
+    """Return the use of the first listed machine, with the nodes of the plan."""
+    design = plan.design.on_machine(plan.space.machine[0])
+    screen = ScenarioScreen(Scenarios.of(plan, 32), confidence, plan.space)
+    return screen.use(plan.design, np.array([0]), np.array([design.disk * design.placing.usable_share]))[0]
+
+
+def test_the_screen_takes_the_memory_beside_the_reserve_at_the_confidence():
+    plan = Plan.of(
+        system="elasticache",
+        workload={"rate": 1000, "objects": {"p5": 10**7, "p50": 2 * 10**7, "p95": 4 * 10**7}, "object_bytes": 1000},
+        cluster={"nodes": 6, "machine": "cache.r7g.large"},
+        explore={"machine": ["cache.m7g.large"]},
+    )
+    changed_plan = plan.replace(machine="cache.m7g.large")
+    uses = np.sort(Scenarios.of(changed_plan, 32).disk(changed_plan.design))
+    assert screened_use(plan, 0.75) == pytest.approx(uses[23])
+
+
+def test_the_screen_does_not_move_an_uncertain_disk_to_another_machine():
+    disk = {"p5": "500 GB", "p50": "800 GB", "p95": "880 GB"}
+    plan = plan_with_uncertain_disk(3000, 21, disk, explore={"machine": ["i4i.large"]})
+    assert screened_use(plan, 0.95) <= 1  # 21 of them pass
