@@ -8,7 +8,6 @@ import pandas as pd
 import pytest
 import simulated_load_tests as simulated
 from click.testing import CliRunner
-from low_load import at_low_load
 from simulated_load_tests import COURSES, LOGS, LOOPS, PAUSES, REPORTS, simulated_test
 
 from scalemodel.cli import main
@@ -131,7 +130,7 @@ def test_three_pauses_of_a_second_set_the_p99(pause_starts):
     """Of 2,400 requests, 120 wait for up to a second, and 24 of these for more than 0.8 s."""
     times, latencies = paused_requests(40, 60, pause_starts)
     load = MeasuredLoad(Measurement(latencies, times))
-    assert plan_percentiles(at_low_load(load))["p99"] == pytest.approx(0.8, rel=0.03)
+    assert plan_percentiles(load.at_low_load())["p99"] == pytest.approx(0.8, rel=0.03)
 
 
 def test_a_pause_without_responses_is_no_gap_between_runs_and_no_peak():
@@ -144,20 +143,20 @@ def test_pauses_count_after_a_ramp_up():
     times, latencies = paused_requests(200, 60, (25, 35, 45))
     is_sent = np.random.default_rng(0).random(len(times)) < times / 12
     load = MeasuredLoad(Measurement(latencies[is_sent], times[is_sent]))
-    assert plan_percentiles(at_low_load(load))["p99"] == pytest.approx(0.82, rel=0.03)
+    assert plan_percentiles(load.at_low_load())["p99"] == pytest.approx(0.82, rel=0.03)
 
 
 def test_a_run_with_a_pause_counts_like_another_at_the_same_rate(tmp_path):
     tests = [simulated_test(0, "none", "open", "constant")] * 2
     tests[1] = tests[0]._replace(latency=np.where(abs(tests[0].start - 30) < 3, 2.0, tests[0].latency))
     (tmp_path / "runs").write_text("".join(map(simulated.hey_report, tests)), encoding="utf-8")
-    assert at_low_load(MeasuredLoad(read(tmp_path / "runs"))).percentile(0.999)[0] == pytest.approx(2, rel=0.01)
+    assert MeasuredLoad(read(tmp_path / "runs")).at_low_load().percentile(0.999)[0] == pytest.approx(2, rel=0.01)
 
 
 def test_an_overload_at_a_constant_rate_is_no_pause():
     times = np.arange(6000) / 100
     load = MeasuredLoad(Measurement(0.003 + 0.1 * np.maximum(times - 30, 0), times))
-    assert at_low_load(load).percentile(1)[1] == pytest.approx(0.003, rel=1e-12, abs=0)
+    assert load.at_low_load().percentile(1)[1] == pytest.approx(0.003, rel=1e-12, abs=0)
 
 
 def test_a_report_that_ends_at_p95_keeps_the_pauses_that_it_shows(tmp_path):
@@ -182,7 +181,7 @@ def test_memtier_without_a_runtime(tmp_path, section, length):
     (tmp_path / "run.json").write_text(json.dumps(report), encoding="utf-8")
     load = MeasuredLoad(read(tmp_path / "run.json"))
     assert (load.rate.value, load.seconds, load.read_fraction.value) == pytest.approx((100_000, 60, 0.5))
-    assert plan_percentiles(at_low_load(load, "read"))["p99"] == pytest.approx(0.004)
+    assert plan_percentiles(load.at_low_load("read"))["p99"] == pytest.approx(0.004)
 
 
 @pytest.mark.parametrize("kind", ["auto", "redis-benchmark"])

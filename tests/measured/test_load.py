@@ -1,6 +1,5 @@
 import numpy as np
 import pytest
-from low_load import at_low_load
 
 from scalemodel.latency import Exponential
 from scalemodel.measured import Measurement, together
@@ -66,8 +65,8 @@ def test_latencies_are_taken_from_the_quiet_time():
     fast, slow = (Measurement(np.full(1000, seconds), np.linspace(*span, 1000)) for seconds, span in
                   ((0.01, (0, 100)), (0.5, (100, 110))))  # fmt: skip
     load = MeasuredLoad(together([fast, slow]))
-    assert at_low_load(load).percentile(0.99) == pytest.approx((0.01, 0.01))
-    assert at_low_load(load, "write") is None
+    assert load.at_low_load().percentile(0.99) == pytest.approx((0.01, 0.01))
+    assert load.at_low_load("write") is None
 
 
 def test_insufficient_measurements_are_rejected():

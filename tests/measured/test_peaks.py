@@ -5,7 +5,6 @@ import json
 import numpy as np
 import pytest
 from hdrh.histogram import HdrHistogram
-from low_load import at_low_load
 
 from scalemodel.measured import MeasuredLoad, Measurement, read, together
 from scalemodel.measured.rows import Rows, gather
@@ -171,7 +170,7 @@ def test_a_ramp_with_a_stall_keeps_its_low_load():
     for rng in map(np.random.default_rng, SEEDS[:6]):
         times = np.sqrt(625 + np.sort(rng.uniform(0, 56_064, 56_064)) / 4) - 25
         waits = (55 - times) * (abs(times - 54.5) < 0.5)
-        low_load = at_low_load(MeasuredLoad(Measurement(rng.lognormal(np.log(0.01), 0.4, len(times)) + waits, times)))
+        low_load = MeasuredLoad(Measurement(rng.lognormal(np.log(0.01), 0.4, len(times)) + waits, times)).at_low_load()
         assert low_load.requests < 0.2 * len(times)
         assert low_load.percentile(0.99)[1] == pytest.approx(0.025, rel=0.1)
 

@@ -10,7 +10,6 @@ import reports
 import samples
 from click.testing import CliRunner
 from inline_snapshot import snapshot
-from low_load import at_low_load
 from paths import GOLDEN
 from wording import says
 
@@ -227,7 +226,7 @@ def test_splitting_a_run_over_files_changes_nothing(tmp_path, name, seed):
     expected, actual = MeasuredLoad(read(whole)), MeasuredLoad(split)
     assert (split.requests, split.failures) == (expected.everything.requests, expected.everything.failures)
     assert actual.rate.value == pytest.approx(expected.rate.value, rel=0.01)
-    assert plan_percentiles(at_low_load(actual)) == pytest.approx(plan_percentiles(at_low_load(expected)), rel=0.01)
+    assert plan_percentiles(actual.at_low_load()) == pytest.approx(plan_percentiles(expected.at_low_load()), rel=0.01)
 
 
 @pytest.mark.slow(after=2)
