@@ -139,7 +139,8 @@ signal.signal(signal.SIGTERM, interrupted)
 signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell lets its background jobs ignore it
 with Servers() as here:
     print(here.start(Path({str(script(SLEEPER))!r})).pid, flush=True)
-    time.sleep(60)
+    for _ in range(600):  # Python handles a signal that arrives just before a sleep only after that sleep
+        time.sleep(0.1)
 """
     with subprocess.Popen([sys.executable, "-c", code], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as run:
         pid = int(run.stdout.readline())
