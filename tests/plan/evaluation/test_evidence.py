@@ -7,7 +7,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from scalemodel import Plan
+from scalemodel import Plan, read_plan
 from scalemodel.plan.evaluation.scenarios.sample_points import with_inputs
 
 LOG = """
@@ -128,6 +128,15 @@ def test_a_change_of_an_uncertain_ingest_grows_the_observed_disk_as_its_median_d
     if drawn_growth:
         scenario = with_inputs(changed, {"workload.ingest": 1e8})
         assert scenario.workload.data_bytes == pytest.approx(drawn_growth * plan.workload.data_bytes)
+
+
+@pytest.mark.parametrize("load", ['ingest = "40 MB/s"', "ingest = {p5=25e6, p50=4e7, p95=65e6}"])
+@pytest.mark.parametrize("context", ["", 'ingest = "40 MB/s", ', 'workload.ingest = "40 MB/s", '])
+def test_a_saved_plan_keeps_the_disk_that_a_higher_ingest_has_grown(load, context, tmp_path):
+    text = LOG.replace('rate = 20_000, peak = 1, read_fraction = 0.5, object_bytes = "1 kB"', f"{load}, peak = 1")
+    plan = plan_of(text.replace("observed = { ", f"observed = {{ {context}"), ingest="80 MB/s")
+    saved = read_plan(plan.to_toml(tmp_path / "plan.toml"))
+    assert value_of(saved, "disk") == pytest.approx(2 * 0.65, rel=0.01)
 
 
 def test_a_change_of_an_uncertain_number_of_objects_grows_the_observed_disk():

@@ -12,6 +12,7 @@ from ....display import format_bytes
 from ....errors import InputError
 from ....stores.any_store import CONTENTION_KEY
 from ...cluster_model.design.calibration import Calibration
+from ...cluster_model.design.guessed_size import size_role
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ..inputs.defaults import fill_in
 from ..inputs.differences import KeyValue, differences
@@ -87,6 +88,9 @@ def _changes_of_observed_design(calibration: Calibration, values: Mapping[str, A
 
 def _moves_a_correction(calibration: Calibration, change: Mapping[str, Any]) -> bool:
     """Return whether the same measurements give other corrections on a changed design."""
+    model = calibration._model
+    if "workload.ingest" in change and calibration._log_growth > 1 and model and size_role(model.workload):
+        return True  # with a guessed size of messages, only the former ingest shows how much a log has grown
     measurements = {correction.resource: correction.observed for correction in calibration.without(()).corrections}
     calibrator = CALIBRATOR._replace(earlier_caches=calibration._earlier_caches)
     try:
