@@ -386,6 +386,13 @@ def test_a_stores_write_of_an_absent_key_invalidates_it(reads, operations, tmp_p
         assert cluster_hits(copy) == pytest.approx(1 - 2 * 800 / len(reads))
 
 
+@pytest.mark.parametrize(("system", "misses_per_key"), [("redis", 2), ("memcached", 2), ("postgresql", 1)])
+def test_a_set_after_a_miss_is_a_write_to_a_store_that_has_this_command(reads, system, misses_per_key):
+    log = pd.concat([reads, reads.drop_duplicates("key").assign(op="set")]).sort_index(kind="stable")
+    plan = cluster_with(log, {"objects": 800}).replace(system=system, nodes=6)
+    assert cluster_hits(plan) == pytest.approx(1 - misses_per_key * 800 / len(reads))
+
+
 def test_the_fills_of_a_cache_that_was_warm_invalidate_nothing(reads):
     log = pd.concat([reads, reads[simulate(reads, "lru", 600).hit == 0].assign(op="set")]).sort_index(kind="stable")
     log = log.loc[5000:]

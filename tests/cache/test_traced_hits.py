@@ -62,7 +62,7 @@ def test_hits_are_those_of_a_plain_replay(strategy):
             result = replayed_hits(log, size, read_fraction=read_fraction, writes=strategy)
             assert result.hit_ratio == pytest.approx(len(hit_keys) / np.count_nonzero(~writes), rel=1e-12, abs=0)
             if strategy in FRESH_STRATEGIES:
-                hits = _lru_hits(recording, read_fraction, STRATEGIES[strategy].operation).at(size)
+                hits = _lru_hits(recording, read_fraction, STRATEGIES[strategy].operation, True).at(size)
                 assert hits.tolist() == np.bincount(recording.groups[2][hit_keys], minlength=len(hits)).tolist()
 
 
@@ -79,7 +79,7 @@ def test_groups_have_the_bits_of_a_replay_with_an_unreached_ttl(strategy, growth
 
 def test_one_pass_serves_all_sizes_and_months_with_two_bytes_per_read(monkeypatch):
     log = random_log(4)
-    table = _lru_hits(log.recording, 1.0, STRATEGIES["write-through"].operation)
+    table = _lru_hits(log.recording, 1.0, STRATEGIES["write-through"].operation, True)
     assert table.hit_groups.nbytes + table.hit_counts.nbytes == 2 * (1500 - log.n) + 4 * (log.n + 1)
     monkeypatch.delattr(traced_hits, "_write_mask")
     hit_ratios = [replayed_hits(log.grown(growth), 20).hit_ratio for growth in (1, 2, 4)]

@@ -44,12 +44,13 @@ def replayed_hits(
     writes: str = "write-through",
     object_size: ObjectSize | None = None,
     overhead: float = KEY_OVERHEAD,
+    may_fill: bool = True,
 ) -> CheResult:
     """Replay a trace through a cache that starts empty, and return the hits of its reads in the form of Che's model.
 
     The arguments are those of `expiring_lru`: `size` is a server's memory if `object_size` is given, and requests
     arrive evenly at `rate` for a finite `ttl`, which replaces the TTLs of the log.
-    Only the characteristic time still comes from the formula.
+    Only the characteristic time still comes from the formula. Without `may_fill`, each ``SET`` is a write to the store.
     """
     recording = popularity.recording
     trace = recording.trace
@@ -69,12 +70,12 @@ def replayed_hits(
         write = strategy_of(writes).operation
         # One pass gives the hits of every size, unless copies differ in size, go stale, or expire after each fill.
         if math.isinf(ttl) and not by_bytes and write and not trace._rows.has_fill_ttls:
-            lru_hits = _lru_hits(recording, read_fraction, write)
+            lru_hits = _lru_hits(recording, read_fraction, write, may_fill)
             reads = lru_hits.reads
             hits = lru_hits.at(capacity)
             stale_share = 0.0
         else:
-            rows, is_read = _planned_rows(recording, read_fraction, write)
+            rows, is_read = _planned_rows(recording, read_fraction, write, may_fill)
             rows = rows._replace(sizes=logged_rows(trace, by).sizes)
             if math.isfinite(ttl):
                 rows = rows._replace(times=np.arange(trace.requests, dtype=np.float64), ttls=None)
@@ -85,7 +86,7 @@ def replayed_hits(
         expiring_model = expiring_lru(popularity, model_size, rate, read_fraction=read_fraction, ttl=ttl, writes=writes)
         model = replace(expiring_model, stale_share=stale_share)
     else:
-        _, is_read = _planned_rows(recording, read_fraction, STORES)
+        _, is_read = _planned_rows(recording, read_fraction, STORES, may_fill)
         reads = _by_group(recording, is_read)
         hits = _by_group(recording, is_read & hits_in(trace, policy, capacity, by))
         model = che(popularity, model_size)
@@ -154,7 +155,7 @@ def short_trace_warning(popularity: Traced, objects: float) -> str:
     )
 
 
-def _planned_rows(recording: Recording, read_fraction: float, write: int) -> tuple[Columns, Bools]:
+def _planned_rows(recording: Recording, read_fraction: float, write: int, may_fill: bool) -> tuple[Columns, Bools]:
     """Return the rows of a log, in which the plan's writes have the effect `write`, and which rows are its reads.
 
     A fill is no such write. A delete, and a command that only changes a TTL, also keep their effects.
@@ -164,7 +165,7 @@ def _planned_rows(recording: Recording, read_fraction: float, write: int) -> tup
     operations = trace._rows.operations if has_effects else np.full(trace.requests, GET, np.uint8)
     logged_writes = np.zeros(trace.requests, bool) if trace.writes is None else trace.writes
     recorded_fraction = 1.0 if recording.read_fraction is None else recording.read_fraction
-    if has_effects and recording.fill_share:
+    if may_fill and has_effects and recording.fill_share:
         is_fill = _fills(recording)
         is_write = logged_writes & ~is_fill
         if not math.isclose(read_fraction, recorded_fraction):
@@ -226,9 +227,9 @@ class _LruHits(NamedTuple):
 
 
 @array_cache(maxsize=8)
-def _lru_hits(recording: Recording, read_fraction: float, write: int) -> _LruHits:
+def _lru_hits(recording: Recording, read_fraction: float, write: int, may_fill: bool) -> _LruHits:
     trace = recording.trace
-    rows, is_read = _planned_rows(recording, read_fraction, write)
+    rows, is_read = _planned_rows(recording, read_fraction, write, may_fill)
     distances = stack_distances(rows, trace.objects)
     can_hit = is_read & (rows.operations & COUNTS > 0) & (distances > 0)
     pairs = np.left_shift(distances.compress(can_hit), 16, dtype=np.int64)

@@ -20,7 +20,10 @@ MAX_OBJECTS_IN_CLIENT = 1000
 
 
 class CacheLoad(NamedTuple):
-    """The cache of one region and its requests. Only a cache that is sized in bytes has an `object_size`."""
+    """The cache of one region and its requests. Only a cache that is sized in bytes has an `object_size`.
+
+    A ``SET`` in a trace may fill the cache, unless it is a command of the store itself, as in Redis.
+    """
 
     cache: Cache
     popularity: Popularity
@@ -28,6 +31,7 @@ class CacheLoad(NamedTuple):
     rate: float
     object_size: ObjectSize | None
     overhead: float = KEY_OVERHEAD
+    may_fill: bool = True
 
     @property
     def objects(self) -> float:
@@ -84,7 +88,7 @@ def cache_hits(load: CacheLoad, observed: ObservedHits | None) -> CheResult:
     """Return the hit ratio of a cache, and that of each group of keys."""
     if observed is not None:
         return _with_hit_ratio(cache_hits(load, None), observed.at(load.use))
-    cache, popularity, read_fraction, rate, size, overhead = load
+    cache, popularity, read_fraction, rate, size, overhead, may_fill = load
     behaviour: dict[str, Any] = {
         "read_fraction": read_fraction,
         "ttl": cache.ttl,
@@ -92,7 +96,9 @@ def cache_hits(load: CacheLoad, observed: ObservedHits | None) -> CheResult:
         "object_size": size,
     }
     if isinstance(popularity, Traced):
-        return replayed_hits(popularity, cache.size, cache.policy, rate=rate, overhead=overhead, **behaviour)
+        return replayed_hits(
+            popularity, cache.size, cache.policy, rate=rate, overhead=overhead, may_fill=may_fill, **behaviour
+        )
     objects = min(load.objects, popularity.n)
     per_object = 1.0 if size is None else size.mean()  # the formulas count only the bytes of the values
     if cache.policy not in ("lru", "lfu") or (cache.policy == "lfu" and objects <= MAX_OBJECTS_IN_CLIENT):

@@ -91,6 +91,7 @@ class Footprint:
             rate=rate * self.seen if self.expires else 1.0,
             object_size=size if cache.by == "bytes" and isinstance(size, ObjectSize) else None,
             overhead=self.design.cache_overhead,
+            may_fill=not self.design.placing.in_memory,
         )
 
     @property
