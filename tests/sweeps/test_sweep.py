@@ -480,6 +480,15 @@ def test_other_sources_of_one_version_are_another_release(tmp_path, monkeypatch)
     assert function.calls == [(1, 0)]
 
 
+def test_a_folder_that_an_earlier_release_has_continued_is_computed_again(tmp_path):
+    sweep(Flaky(), {"n": [1]}, store=tmp_path)
+    (tmp_path / "releases.csv").write_text("block,release\n0,0.14.0 (04040404)\n", encoding="utf-8")
+    function = Flaky()
+    for _ in range(2):
+        sweep(function, {"n": [1]}, store=tmp_path)
+    assert function.calls == [(1, 0)]
+
+
 def test_a_changed_sweep_is_refused_in_the_subfolder_of_its_release(tmp_path, release):
     for version in ("0.8", "0.9"):
         release(version)
