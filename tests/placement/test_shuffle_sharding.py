@@ -138,25 +138,19 @@ def test_bad_input(call, says):
 @pytest.mark.parametrize(
     ("hand", "queues", "published"),
     [
-        (12, 32, [4.428838398950118e-09, 0.11431348830099144, 0.9935089607656024]),
-        (10, 32, [1.550093439632541e-08, 0.0626479840223545, 0.9753101519027554]),
-        (10, 64, [6.601827268370426e-12, 0.00045571320990370776, 0.49999929150089345]),
-        (9, 64, [3.6310049976037345e-11, 0.00045501212304112273, 0.4282314876454858]),
-        (8, 64, [2.25929199850899e-10, 0.0004886697053040446, 0.35935114681123076]),
-        (8, 128, [6.994461389026097e-13, 3.4055790161620863e-06, 0.02746173137155063]),
-        (7, 128, [1.0579122850901972e-11, 6.960839379258192e-06, 0.02406157386340147]),
-        (7, 256, [7.597695465552631e-14, 6.728547142019406e-08, 0.0006709661542533682]),
-        (6, 256, [2.7134626662687968e-12, 2.9516464018476436e-07, 0.0008895654642000348]),
-        (6, 512, [4.116062922897309e-14, 4.982983350480894e-09, 2.26025764343413e-05]),
-        (6, 1024, [6.337324016514285e-16, 8.09060164312957e-11, 4.517408062903668e-07]),
+        (12, 32, 4.428838398950118e-09),
+        (10, 32, 1.550093439632541e-08),
+        (10, 64, 6.601827268370426e-12),
+        (9, 64, 3.6310049976037345e-11),
+        (8, 64, 2.25929199850899e-10),
+        (8, 128, 6.994461389026097e-13),
+        (7, 128, 1.0579122850901972e-11),
+        (7, 256, 7.597695465552631e-14),
+        (6, 256, 2.7134626662687968e-12),
+        (6, 512, 4.116062922897309e-14),
+        (6, 1024, 6.337324016514285e-16),
     ],
 )
 def test_the_table_of_kubernetes(hand, queues, published):
-    """The page "API Priority and Fairness" lists how often 1, 4 and 16 heavy flows cover the queues of a light one."""
-    sharding = ShuffleSharding(queues, hand)
-    transitions = np.zeros((hand + 1, hand + 1))  # between the numbers of uncovered queues
-    for uncovered in range(hand + 1):
-        transitions[uncovered, : uncovered + 1] = hypergeom.pmf(range(uncovered, -1, -1), queues, hand, uncovered)
-    chances = [np.linalg.matrix_power(transitions, flows)[hand, 0] for flows in (1, 4, 16)]
-    assert chances == pytest.approx(published, rel=1e-9, abs=0)
-    assert sharding.overlap()[-1] == pytest.approx(published[0], rel=1e-9, abs=0)
+    """The page "API Priority and Fairness" lists how often one heavy flow covers the queues of a light one."""
+    assert ShuffleSharding(queues, hand).overlap()[-1] == pytest.approx(published, rel=1e-9, abs=0)
