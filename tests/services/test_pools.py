@@ -376,7 +376,7 @@ def test_a_noisy_simulation_that_refutes_the_model_is_judged_by_its_estimate(tmp
     store = OBSERVED_STORE.replace("800", "300").replace("80%", "30%").replace("39 ms", "16 ms")
     plan = observed_store(tmp_path, store, app=({"rate": rate}, pool), feed=({"rate": 950 - rate}, feed_pool))
     assert not plan.replace(**{"requests.app.p99": "200 ms"}).evaluate().holds
-    assert plan.replace(**{"requests.app.p99": "500 ms"}).evaluate().holds
+    assert plan.replace(**{"requests.app.p99": "350 ms"}).evaluate().holds
 
 
 def test_a_pool_whose_calls_take_no_time_can_be_simulated(tmp_path):

@@ -75,6 +75,12 @@ def trial_of(state: NetworkState, subjects: Collection[str]) -> Trial:
     return Trial(percentiles, is_too_short=is_too_short)
 
 
+def longest_estimate(state: NetworkState, name: str, label: str) -> float:
+    """Return a percentile such as "p99" from the longest run, for a target that a trial leaves undecided."""
+    with Stage("Confirming by simulation"):
+        return run_of(RunInput(state.measuring(name), MAX_CALLS)).samples[name].percentile(PERCENTILES[label])
+
+
 def _seconds_needed(state: NetworkState, name: str) -> float:
     response = state.response(name)
     p99 = response.quantile(0.99 * response.served)

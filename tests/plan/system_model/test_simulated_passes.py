@@ -1,5 +1,6 @@
 """A seeded simulation confirms each pass of a system, its headroom, its forecast, and the designs of a search."""
 
+import math
 from dataclasses import replace
 
 import pytest
@@ -140,7 +141,7 @@ def modest(p99="1 s", **tables):
     return Plan.of(requests=requests, services={"web": {"nodes": 6, "workers": 8, "latency": "5 ms"}}, **tables)
 
 
-def simulate_as(monkeypatch, low, estimate, *, grows=False):
+def simulate_as(monkeypatch, low, estimate, *, grows=False, longest=None):
     """Let each trial find a given p99, and return the list that collects their failures."""
     failures = []
 
@@ -149,6 +150,7 @@ def simulate_as(monkeypatch, low, estimate, *, grows=False):
         return trial.Trial({name: {"p99": trial.Percentile(low, estimate, grows)} for name in subjects})
 
     monkeypatch.setattr(confirmation, "trial_of", trial_of)
+    monkeypatch.setattr(confirmation, "longest_estimate", lambda *_: longest or estimate)
     return failures
 
 
@@ -159,6 +161,17 @@ def simulate_as(monkeypatch, low, estimate, *, grows=False):
 def test_the_estimate_decides_if_its_lower_end_exceeds_the_model_by_a_tenth(monkeypatch, target, low, holds):
     modelled = modelled_p99(modest())
     simulate_as(monkeypatch, low * modelled, 1.5 * modelled)
+    assert modest(f"{target * modelled} s").evaluate().holds == holds
+
+
+@pytest.mark.parametrize(
+    ("target", "longest", "holds"),
+    [(1.4, 1.3, True), (1.6, 1.7, False), (1.2, 1.1, False), (1.8, 1.9, True), (1.4, math.inf, False)],
+)
+def test_the_longest_run_decides_a_target_within_the_interval_of_a_refutation(monkeypatch, target, longest, holds):
+    modelled = modelled_p99(modest())
+    simulate_as(monkeypatch, 1.25 * modelled, 1.5 * modelled, longest=longest * modelled)
+    monkeypatch.setattr(confirmation, "_passes_with_more_load", lambda *_: False)  # a real trial would be slower there
     assert modest(f"{target * modelled} s").evaluate().holds == holds
 
 

@@ -14,7 +14,7 @@ from ...services.network import original_name
 from ...services.network_state import NetworkState
 from ...services.situations import state_in
 from ...services.state import SystemState
-from ...services.trial import trial_of
+from ...services.trial import longest_estimate, trial_of
 from ...services.user_state import UserState
 from .measurements import LAGS, TIMES, UTILISATION, MeasuredSystem
 
@@ -216,6 +216,10 @@ def _simulated(state: SystemState, targets: Sequence[Target], compared_with: Sys
                 if math.isinf(low) or (grows and exceeds_model):
                     return _Finding({}, state.busiest, [])
                 seconds = estimate if math.isfinite(estimate) else low
+                is_undecided = target.allows(low) and not target.allows(2 * seconds - low)
+                if exceeds_model and is_undecided and compared_with is None:
+                    longer = longest_estimate(placement, copy, TIMES[target.metric])
+                    seconds = longer if math.isfinite(longer) else seconds
                 if not target.allows(seconds) and exceeds_model and modelled:
                     ratios[target] = max(ratios.get(target, 1.0), seconds / modelled)
     return _Finding(ratios, "", unconfirmed)
