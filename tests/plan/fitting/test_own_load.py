@@ -1,7 +1,10 @@
 """A fitted plan is valid, serves the load that the test served, and has only the errors below its capacity."""
 
+from importlib import import_module
+
 import numpy as np
 import pytest
+from paths import ROOT
 
 from scalemodel.errors import InputError
 from scalemodel.measured import Measurement, read, together
@@ -98,6 +101,22 @@ def test_a_small_site_with_a_high_peak_serves_it(written, seconds):
     assert plan.value("peak") > 100
     assert plan.workload.load.peak() == pytest.approx(15, rel=0.25)
     assert plan.evaluate().holds
+
+
+@pytest.mark.parametrize("seed", [1097, 1145], ids=["long last responses", "a peak of cheap pages"])
+def test_users_who_log_in_together_do_not_raise_the_bound_above_the_capacity(seed, monkeypatch, tmp_path):
+    """They saturate the server throughout, so the latency is never lower than at the peak."""
+    monkeypatch.syspath_prepend(ROOT / "analysis" / "benchmarks")
+    test = import_module("workloads.load_tests_labelled").labelled_profile(seed)
+    fit = fit_plan(together(read(path, **test.options) for path in test.write(tmp_path)))
+    assert fit.tables["cluster"]["capacity"] == pytest.approx(test.capacity, rel=0.05)
+
+
+@pytest.mark.parametrize("label", ["GET /", np.tile(["GET /", "GET /cart"], 60)], ids=["one path", "two paths"])
+def test_a_short_test_is_served_whatever_its_paths(written, label):
+    latencies = np.random.default_rng(1).uniform(0.7, 1.2, (5, 24))
+    starts = latencies.cumsum(axis=1) - latencies
+    assert written(Measurement(latencies.ravel(), starts.ravel(), label=label)).evaluate().holds
 
 
 def test_a_backlog_does_not_raise_the_bound():
