@@ -5,21 +5,25 @@ import pytest
 
 from scalemodel.plan import Plan, optimize_robust
 from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios, ScenarioScreen
+from scalemodel.plan.search.designs.cluster_arguments import cluster_search
 from scalemodel.plan.search.designs.sizing import Sizer
 
 MACHINES = ["i4i.large", "i4i.xlarge", "m6g.large", "m7a.xlarge", "c7a.2xlarge", "r6g.large"]
+PRICE = {"p5": 2500, "p50": 3000, "p95": 3600}
 
 
-def plan_on(machines):
+def plan_on(machines, **cluster):
+    capacity = {"p5": 3000, "p50": 9000, "p95": 12_000}
     return Plan.of(
         system="cassandra",
         workload={"rate": 10_000, "objects": 10**7, "object_bytes": 1000},
-        cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge", "capacity": {"p5": 3000, "p50": 9000, "p95": 12_000}},
+        cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge", **cluster, "capacity": capacity},
         explore={"machine": machines},
     )
 
 
-def test_only_the_best_machine_is_judged_in_all_scenarios(monkeypatch):
+@pytest.mark.parametrize("cluster", [{}, pytest.param({"price": PRICE}, marks=pytest.mark.slow)])
+def test_only_the_best_machine_is_judged_in_all_scenarios(monkeypatch, cluster):
     judged_machines = []
     judged = Sizer.judged
 
@@ -28,15 +32,15 @@ def test_only_the_best_machine_is_judged_in_all_scenarios(monkeypatch):
         return judged(sizer, draft)
 
     monkeypatch.setattr(Sizer, "judged", recorded)
-    best = optimize_robust(plan_on(MACHINES), worlds=32)
+    best = optimize_robust(plan_on(MACHINES, **cluster), worlds=32)
     assert judged_machines == [best.design.machine]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("confidence", [0.3, 0.95])
-def test_the_screen_keeps_the_cheapest_machine(confidence):
-    costs = [optimize_robust(plan_on([machine]), confidence, 32).cost for machine in MACHINES]
-    assert optimize_robust(plan_on(MACHINES), confidence, 32).cost == min(costs)
+@pytest.mark.parametrize(("confidence", "cluster"), [(0.3, {}), (0.95, {}), (0.95, {"price": PRICE})])
+def test_the_screen_keeps_the_cheapest_machine(confidence, cluster):
+    costs = [optimize_robust(plan_on([machine], **cluster), confidence, 32).cost for machine in MACHINES]
+    assert optimize_robust(plan_on(MACHINES, **cluster), confidence, 32).cost == min(costs)
 
 
 def test_a_disk_target_without_data_fails_on_every_machine():
@@ -97,5 +101,8 @@ def test_the_screen_takes_the_memory_beside_the_reserve_at_the_confidence():
 
 def test_the_screen_does_not_move_an_uncertain_disk_to_another_machine():
     disk = {"p5": "500 GB", "p50": "800 GB", "p95": "880 GB"}
-    plan = plan_with_uncertain_disk(3000, 21, disk, explore={"machine": ["i4i.large"]})
-    assert screened_use(plan, 0.95) <= 1  # 21 of them pass
+    rate = {"p5": 1500, "p50": 3000, "p95": 5400}
+    plan = plan_with_uncertain_disk(rate, 12, disk, explore={"machine": ["i4i.large", "i4i.xlarge"]})
+    search = cluster_search(plan, None, None, {})
+    best = search._screen(search.space, search.sizer.sampling).pop()
+    assert (best.design.machine, best.min_nodes) == ("i4i.large", 21)

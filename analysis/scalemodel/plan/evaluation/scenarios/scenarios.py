@@ -432,11 +432,13 @@ class ScenarioScreen:
     """All machines of a space in the scenarios, of which a design must pass the share `confidence`.
 
     The medians give only a weak bound of a design's size, and the verdict on one design in all scenarios takes seconds.
+    The `exempt` machines have other scenarios, and are given by their positions in the space.
     """
 
     scenarios: Scenarios
     confidence: float
     space: Space
+    exempt: Sequence[int] = ()
 
     @cached_property
     def _loads(self) -> list[MachineLoads]:
@@ -474,6 +476,7 @@ class ScenarioScreen:
                 if scenarios.page_cache_varies:
                     disk_uses.append(loads.disk_use(state, limits.confidence or 0.5))
             use = np.maximum(use, rates * busiest_resource(scenarios.samples, resource_uses, disk_uses))
+        use[np.isin(machines, self.exempt)] = 0.0
         return np.quantile(use, self.confidence * (1 - 1e-9), axis=1, method="inverted_cdf")
 
 
