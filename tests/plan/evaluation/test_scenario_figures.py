@@ -9,7 +9,7 @@ from round_plans import CACHE, SECONDS_PER_YEAR, round_plan
 
 from scalemodel.plan import Design, Model
 from scalemodel.plan.evaluation.scenarios.drawn_inputs import _valid_values
-from scalemodel.plan.evaluation.scenarios.odds import Odds, missed_targets, odds_of
+from scalemodel.plan.evaluation.scenarios.odds import Odds, odds_of
 from scalemodel.plan.evaluation.scenarios.sample_points import SamplePoints, _axis, _coordinates
 from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios, round_up_nodes, size_at_limit
 
@@ -116,7 +116,7 @@ def test_a_target_of_its_own_can_need_more_nodes_than_the_utilisation():
     scenarios = scenarios_of(workload={"rate": around(10_000)}, **changes)
     assert uses_of(scenarios)["connections"] == pytest.approx(1.25 * FACTORS, rel=0.002)
     assert scenarios.needed(scenarios.designs()) == pytest.approx(7.5 * FACTORS, rel=0.002)
-    assert missed_targets(scenarios).tolist() == ["", "connections", "connections"]
+    assert scenarios.missed.tolist() == ["", "connections", "connections"]
 
 
 def test_the_hottest_key_makes_a_scenario_infeasible():
@@ -153,7 +153,7 @@ def test_the_nodes_that_hold_3_6_and_12_terabytes(changes, growth, nodes):
 def test_the_cost_of_each_scenario_is_compared_with_the_budget():
     scenarios = scenarios_of(cluster={"price": around(1000), "traffic_prices": {"zone": 0}}, targets={"cost": 8000})
     assert scenarios.cost_use() == pytest.approx(6 * 1000 * FACTORS / 8000)
-    assert missed_targets(scenarios).tolist() == ["", "", "cost"]
+    assert scenarios.missed.tolist() == ["", "", "cost"]
 
 
 def test_a_cache_is_no_larger_than_the_objects_of_its_scenario():

@@ -45,8 +45,6 @@ from .verdict import Verdict
 from .verdict_parts import shows_options
 lazy from .scenarios.odds import Odds
 
-type LazyOdds = Odds  # in a field, the name itself would be imported at once
-
 
 @dataclass(frozen=True, eq=False, repr=False)
 class Evaluation(Verdict[ClusterModel]):
@@ -67,8 +65,6 @@ class Evaluation(Verdict[ClusterModel]):
         The defaults used, each with its source.
     notes : tuple of str
         Caveats that apply to the figures.
-    scenarios : Odds, optional
-        The simulated scenarios, if the verdict depends on uncertain inputs.
 
     Examples
     --------
@@ -83,7 +79,6 @@ class Evaluation(Verdict[ClusterModel]):
     targets: Targets
     assumed: tuple[Assumption, ...] = ()
     notes: tuple[str, ...] = ()
-    scenarios: LazyOdds | None = None
     _rebuild: Rebuild[ClusterModel] | None = None
     _timeline: Timeline = field(default_factory=Timeline)
     _growth: Quantiles | None = None
@@ -91,6 +86,11 @@ class Evaluation(Verdict[ClusterModel]):
     _links: tuple[CodeLink, ...] = ()
     _machines: tuple[str, ...] | None = None
     _unvaried: Decision[ClusterModel] | None = field(default=None, kw_only=True)
+
+    @property
+    def scenarios(self) -> Odds | None:
+        """The simulated scenarios, if the verdict depends on uncertain inputs."""
+        return None
 
     @cached_property
     def _planned(self) -> ClusterModel:

@@ -20,7 +20,7 @@ from .cluster_decision import ClusterDecision
 from .estimates.confidence import DEFAULT_CONFIDENCE
 from .estimates.estimates import Estimate
 from .observations import search_with_context
-from .scenarios.odds import DEFAULT_SCENARIO_COUNT, Odds, adverse_inputs, missed_targets, odds_at_horizon
+from .scenarios.odds import DEFAULT_SCENARIO_COUNT, Odds, adverse_inputs, odds_of
 from .scenarios.sample_points import with_inputs
 from .scenarios.scenarios import Scenarios
 
@@ -29,12 +29,27 @@ GROWTH_KEY = "workload.growth"
 
 @dataclass(frozen=True, eq=False, repr=False, kw_only=True)
 class ScenarioDecision(ClusterDecision):
-    """The figures of a plan with uncertain inputs. `decide` evaluates a single scenario."""
+    """The figures of a plan with uncertain inputs.
+
+    `kept` is the share of the scenarios in which it meets all targets, and `adverse` has the inputs of the one at the
+    required confidence. A search holds thousands of verdicts, so these do not keep their sampled plans.
+    `decide` evaluates a single scenario.
+    """
 
     plan: ClusterDescription
-    scenarios: Odds
+    kept: float
+    adverse: Mapping[str, float]
     decide: Callable[[ClusterDescription], ClusterDecision]
     _shares: dict[str, float] = field(default_factory=dict)
+
+    @cached_property
+    def _today(self) -> Scenarios:
+        return Scenarios.of(self.plan, DEFAULT_SCENARIO_COUNT)
+
+    @cached_property
+    def scenarios(self) -> Odds:
+        """The nodes that each scenario needs today. They take much longer than `kept`."""
+        return odds_of(self._today)
 
     @property
     def _may_shrink(self) -> bool:
@@ -49,12 +64,12 @@ class ScenarioDecision(ClusterDecision):
     @property
     def holds(self) -> bool:
         """Whether every target is met wherever it applies, and in enough scenarios of the uncertain inputs."""
-        return super().holds and self.scenarios.kept >= self.confidence
+        return super().holds and self.kept >= self.confidence
 
     @property
     def is_only_overdue(self) -> bool:
         """Whether the lead time is missed, and enough scenarios meet all other targets."""
-        return super().is_only_overdue and self.scenarios.kept >= self.confidence
+        return super().is_only_overdue and self.kept >= self.confidence
 
     @cached_property
     def verdict_estimates(self) -> list[Estimate]:
@@ -64,10 +79,7 @@ class ScenarioDecision(ClusterDecision):
     @cached_property
     def planned_inputs(self) -> dict[str, float]:
         """The inputs of the scenario at the required confidence, for which a forecast plans. Growth keeps its range."""
-        if self.plan.uncertain.keys() == {GROWTH_KEY}:
-            return {}
-        inputs = next(adverse_inputs(Scenarios.of(self.plan, DEFAULT_SCENARIO_COUNT), self.confidence))
-        return {key: value for key, value in inputs.items() if key != GROWTH_KEY}
+        return {key: value for key, value in self.adverse.items() if key != GROWTH_KEY}
 
     @cached_property
     def _planned_scenario(self) -> ClusterDescription:
@@ -85,7 +97,7 @@ class ScenarioDecision(ClusterDecision):
     @cached_property
     def _later_scenarios(self) -> Odds:
         """The scenarios at the horizon. They are today's if the plan does not grow."""
-        return odds_at_horizon(self.plan) if self.horizon else self.scenarios
+        return odds_of(self._today.at_horizon()) if self.horizon else self.scenarios
 
     @cached_property
     def horizon_search(self) -> Search[ClusterModel]:
@@ -95,7 +107,7 @@ class ScenarioDecision(ClusterDecision):
         lasts_horizon = self.holds and self._later_scenarios.kept >= self.confidence
         if lasts_horizon or (node_fixes and not can_change_machine(self.planned.design)):
             return node_search
-        inputs = adverse_inputs(Scenarios.of(self.plan, DEFAULT_SCENARIO_COUNT).at_horizon(), self.confidence)
+        inputs = adverse_inputs(self._today.at_horizon(), self.confidence)
         fixes = next((fixes for fixes in map(self._confirmed_fixes, inputs) if fixes is not None), [])
         if not fixes:
             return node_search
@@ -149,7 +161,7 @@ class ScenarioDecision(ClusterDecision):
                 return 1.0
             today = Scenarios.of(plan, DEFAULT_SCENARIO_COUNT)
             dates = (today, today.at_horizon()) if self.horizon else (today,)
-            self._shares[key] = min(float((missed_targets(scenarios) == "").mean()) for scenarios in dates)
+            self._shares[key] = min(scenarios.kept for scenarios in dates)
         return self._shares[key]
 
     def _chance_of(self, fix: Fix[ClusterModel]) -> float | None:

@@ -1,7 +1,7 @@
 """The evaluation of a cluster that must meet its targets in a share of the scenarios of its uncertain inputs."""
 
-from collections.abc import Callable
-from dataclasses import dataclass, field
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from functools import cached_property
 
 from ...display import format_share
@@ -18,7 +18,8 @@ from .scenarios.odds import Odds
 class ScenarioEvaluation(Evaluation):
     """The evaluation of a plan with uncertain inputs."""
 
-    scenarios: Odds = field(repr=False)
+    _kept: float
+    _adverse: Mapping[str, float]
     _plan: ClusterDescription
     _evaluate: Callable[[ClusterDescription], Evaluation]
 
@@ -29,16 +30,22 @@ class ScenarioEvaluation(Evaluation):
         return ScenarioDecision(
             **vars(super()._decision),
             plan=self._plan,
-            scenarios=self.scenarios,
+            kept=self._kept,
+            adverse=self._adverse,
             decide=lambda plan: self._evaluate(plan)._decision,
         )
+
+    @property
+    def scenarios(self) -> Odds:
+        """The simulated scenarios."""
+        return self._decision.scenarios
 
     @cached_property
     def _finding(self) -> str:
         """The share of the scenarios in which all targets are met, and what fails with the medians."""
         decision = self._decision
-        digits = 3 if abs(self.scenarios.kept - decision.confidence) < 0.01 else 2
-        met_clause = f"All targets are met in {format_share(self.scenarios.kept, digits)} of the scenarios"
+        digits = 3 if abs(self._kept - decision.confidence) < 0.01 else 2
+        met_clause = f"All targets are met in {format_share(self._kept, digits)} of the scenarios"
         if self.holds:
             return joined(
                 f"{met_clause}.",

@@ -83,7 +83,7 @@ def _is_worse(missed: Check, before: Check | None) -> bool:
 def _excess_scenarios(version: Version) -> float:
     """Return the share of the scenarios that miss a target, beyond what the plan's confidence allows."""
     decision: Any = version.decision
-    return max(decision.confidence - decision.scenarios.kept, 0.0) if version.evaluation._has_scenarios else 0.0
+    return max(decision.confidence - decision.kept, 0.0) if version.evaluation._has_scenarios else 0.0
 
 
 def _time_to_order(version: Version) -> float:

@@ -152,14 +152,9 @@ def simulate_scenarios(plan: ClusterDescription, worlds: int = DEFAULT_SCENARIO_
     return odds_of(Scenarios.of(plan, worlds, seed))
 
 
-def odds_at_horizon(plan: ClusterDescription) -> Odds:
-    """Evaluate a plan at its horizon, in the default scenarios of `simulate_scenarios`."""
-    return odds_of(Scenarios.of(plan, DEFAULT_SCENARIO_COUNT).at_horizon())
-
-
 def adverse_inputs(scenarios: Scenarios, confidence: float) -> Iterator[dict[str, float]]:
     """Yield ever more adverse scenarios. With several inputs, other hardware ranks them otherwise."""
-    uses = np.array([*scenarios.uses(scenarios.designs()).values(), scenarios.disk(scenarios.plan.design)])
+    uses = np.array([*scenarios.own_uses.values(), scenarios.disk(scenarios.plan.design)])
     order = np.argsort(np.where(np.isfinite(uses), uses, 0.0).max(axis=0), kind="stable")
     ranks = (math.ceil((1 - share * (1 - confidence)) * len(order)) - 1 for share in SHARES_OF_RISK)
     for rank in dict.fromkeys(ranks):
@@ -168,25 +163,26 @@ def adverse_inputs(scenarios: Scenarios, confidence: float) -> Iterator[dict[str
 
 def odds_of(scenarios: Scenarios) -> Odds:
     """Evaluate a plan in each of its scenarios."""
-    plan = scenarios.plan
-    design = plan.design
-    needed_nodes = np.maximum(scenarios.needed(scenarios.designs()), scenarios.filled(design))
-    if cannot_lose(design, plan.targets):
-        needed_nodes = np.maximum(needed_nodes, 2 if plan.targets.tolerate == "node" else math.inf)
-    needed_nodes = round_up_nodes(needed_nodes, design.step)
+    needed_nodes = _whole_nodes(scenarios, scenarios.needed(scenarios.designs()))
     table = {
         **scenarios.drawn,
-        "broken": missed_targets(scenarios),
+        "broken": scenarios.missed,
         "needed": np.where(np.isinf(needed_nodes), np.nan, needed_nodes),
     }
-    return Odds(table, design.nodes)
+    return Odds(table, scenarios.plan.design.nodes)
 
 
-def missed_targets(scenarios: Scenarios) -> np.ndarray[Any, Any]:
-    """Return the name of the target that the plan misses most in each scenario; empty where it meets all."""
-    design = scenarios.plan.design
-    uses = scenarios.uses(scenarios.designs()) | {"disk": scenarios.disk(design), "cost": scenarios.cost_use()}
-    if cannot_lose(design, scenarios.plan.targets):
-        uses["tolerate"] = np.full(len(scenarios), math.inf)
-    shares = np.array(list(uses.values()))
-    return np.where(shares.max(axis=0) > 1 + 1e-9, np.array(list(uses))[shares.argmax(axis=0)], "")
+def nodes_for(scenarios: Scenarios, confidence: float) -> float:
+    """Return `Odds.nodes_for` of a plan that misses the confidence, without sizing every scenario."""
+    needed_nodes = _whole_nodes(scenarios, scenarios.needed_near(confidence))
+    return float(np.quantile(needed_nodes, confidence, method="inverted_cdf"))
+
+
+def _whole_nodes(scenarios: Scenarios, nodes_for_load: Floats) -> Floats:
+    """Return the even clusters that also hold the data, and can lose what the targets say."""
+    plan = scenarios.plan
+    design = plan.design
+    needed_nodes = np.maximum(nodes_for_load, scenarios.filled(design))
+    if cannot_lose(design, plan.targets):
+        needed_nodes = np.maximum(needed_nodes, 2 if plan.targets.tolerate == "node" else math.inf)
+    return round_up_nodes(needed_nodes, design.step)

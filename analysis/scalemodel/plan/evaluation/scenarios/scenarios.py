@@ -23,11 +23,10 @@ from ....units import years
 from ....workload import Workload
 from ...cluster_model.checks.limit_shares import size_limit_shares, use_by_resource, use_by_target
 from ...cluster_model.checks.measurements import MeasuredCluster
-from ...cluster_model.checks.situations import situations
+from ...cluster_model.checks.situations import cannot_lose, situations
 from ...cluster_model.checks.targets import Targets
 from ...cluster_model.design.connections import CONNECTIONS
 from ...cluster_model.design.design import Design
-from ...cluster_model.design.node import MACHINE_KEYS
 from ...cluster_model.design.search_space import Space, choose
 from ...cluster_model.moves.machine_loads import MachineLoads
 from ...cluster_model.moves.sizes import min_valid_size
@@ -69,6 +68,8 @@ class Scenarios:
         The uncertain numbers, by key.
     load_factor, data_factor : float64[scenarios] or float
         The growth until the evaluated date. Dated events have their own.
+    today : Scenarios, optional
+        The same scenarios without that growth. They have the same sampled plans.
 
     Examples
     --------
@@ -86,6 +87,7 @@ class Scenarios:
     drawn: Mapping[str, Floats] = field(repr=False)
     load_factor: Floats | float = field(default=1.0, repr=False)
     data_factor: Floats | float = field(default=1.0, repr=False)
+    today: Scenarios | None = field(default=None, repr=False)
 
     @classmethod
     def of(cls, plan: ClusterDescription, worlds: int, seed: int = 0) -> Scenarios:
@@ -112,7 +114,8 @@ class Scenarios:
             later_data = later_data / self.samples.interpolate(
                 [plan.workload.data_growth for plan in self.samples.plans]
             )
-        return replace(self, load_factor=load * yearly_factor ** (outlook.horizon / years), data_factor=later_data)
+        later_load = load * yearly_factor ** (outlook.horizon / years)
+        return Scenarios(self.plan, self.drawn, later_load, later_data, today=self)
 
     def __len__(self) -> int:
         return len(next(iter(self.drawn.values())))
@@ -199,6 +202,8 @@ class Scenarios:
     @cached_property
     def samples(self) -> SamplePoints:
         """The plans at the sample points of all inputs that do more than scale the load."""
+        if self.today is not None:
+            return self.today.samples
         events = self.plan.workload.events
         load_keys = ["workload.peak", *(f"events.{name}{suffix}" for name in events for suffix in ("", ".times"))]
         if not self._has_derived_workload:
@@ -265,9 +270,30 @@ class Scenarios:
         sampled_uses = np.array([max(*use.values(), 1e-300) for use in uses])
         return busiest_resource(self.samples, uses, disks)[0], sampled_uses
 
-    def uses(self, designs: Sequence[Design]) -> dict[str, Floats]:
+    def uses(self, designs: Sequence[Design], *, all_targets: bool = True) -> dict[str, Floats]:
         """Return the load relative to each target's highest rate in each scenario; above 1, the target is missed."""
-        return self._load_uses(designs, all_targets=True) | self._recovery_use(designs) | self._size_uses(designs)
+        load_uses = self._load_uses(designs, all_targets=all_targets)
+        return load_uses | self._recovery_use(designs) | self._size_uses(designs)
+
+    @cached_property
+    def own_uses(self) -> dict[str, Floats]:
+        """The `uses` of the plan's own design."""
+        return self.uses(self.designs())
+
+    @cached_property
+    def missed(self) -> np.ndarray[Any, Any]:
+        """The name of the target that the plan misses most in each scenario; empty where it meets all."""
+        design = self.plan.design
+        uses = self.own_uses | {"disk": self.disk(design), "cost": self.cost_use()}
+        if cannot_lose(design, self.plan.targets):
+            uses["tolerate"] = np.full(len(self), math.inf)
+        shares = np.array(list(uses.values()))
+        return np.where(shares.max(axis=0) > 1 + 1e-9, np.array(list(uses))[shares.argmax(axis=0)], "")
+
+    @property
+    def kept(self) -> float:
+        """The share of the scenarios in which the plan meets all targets."""
+        return float((self.missed == "").mean())
 
     def _load_uses(self, designs: Sequence[Design], *, all_targets: bool) -> dict[str, Floats]:
         """Return the uses of the targets that are measured in each situation, or of the utilisation alone."""
@@ -358,6 +384,40 @@ class Scenarios:
                 return size_at_limit(np.array(tried_sizes), np.array(uses))
             next_size = tried_sizes[-1] * float(uses[-1][unresolved].min())
             index = max(index, bisect_right(sizes, next_size) - 1) if next_size < math.inf else index
+
+    def needed_near(self, confidence: float) -> Floats:
+        """Return `needed` for a plan that misses a confidence, from the two sizes between which it is reached.
+
+        The result for a scenario that needs a smaller or a larger size is only on the correct side of these.
+        """
+        designs = self.designs()
+        nodes = designs[0].nodes
+        filled_nodes = self.filled(self.plan.design)
+        own_use = _highest(self.own_uses)
+        is_infeasible = (self._hottest_key_use(designs) > 1) | np.isinf(own_use)
+        has_tighter_target = bool((own_use > self.own_uses["utilisation"]).any())
+
+        def nodes_in_proportion(size: int, use: Floats) -> float:
+            needed_nodes = np.where(is_infeasible, math.inf, np.maximum(size * use, filled_nodes))
+            return float(np.quantile(needed_nodes, confidence, method="inverted_cdf"))
+
+        estimate = nodes_in_proportion(nodes, own_use)
+        if math.isinf(estimate):
+            return np.full(len(self), math.inf)
+        sizes = self.sizes(designs[0])
+        too_small = -1
+        enough = min(bisect_right(sizes, MOST_TIMES * estimate) + 1, len(sizes))
+        uses = {}
+        while enough - too_small > 1:
+            index = min(max(bisect_right(sizes, estimate) - 1, too_small + 1), enough - 1)
+            nodes = sizes[index]
+            uses[nodes] = _highest(self.uses(with_nodes(designs, nodes), all_targets=has_tighter_target))
+            estimate = nodes_in_proportion(nodes, uses[nodes])
+            if estimate > nodes:
+                too_small = index
+            else:
+                enough = index
+        return size_at_limit(np.array(sorted(uses)), np.array([uses[size] for size in sorted(uses)]))
 
     def sizes(self, design: Design) -> list[int]:
         """Return the cluster sizes to try. All designs use the same sizes, so that they share cached results."""
@@ -456,9 +516,7 @@ class ScenarioScreen:
         """
         scenarios = self.scenarios
         # With a TTL, the hits depend on the rate. An uncertain cache is not the same in each sampled plan.
-        if layout.cache and (layout.cache.ttl < math.inf or any(key.startswith("cache.") for key in scenarios.drawn)):
-            return np.zeros(len(machines))
-        if not MACHINE_KEYS.isdisjoint(scenarios.drawn):  # another machine can have other scenarios
+        if (layout.cache and layout.cache.ttl < math.inf) or any(key.startswith("cache.") for key in scenarios.drawn):
             return np.zeros(len(machines))
         parts = {name: getattr(layout, name) for name in self.space.choices if name != "machine"}
         designs = with_nodes(scenarios.designs(**parts), layout.nodes)

@@ -252,7 +252,7 @@ class DesignSearch(ABC):
         decision = self.decision
         sampling = self.sizer.sampling
         if sampling is not None:
-            is_judged = getattr(self.sizer.current, "scenarios", None) is not None
+            is_judged = self.sizer.current._has_scenarios
             has_same_confidence = is_judged and sampling.confidence == required_confidence(self.sizer.plan)
             return decision.search if has_same_confidence and self.needs_change else Search()
         if self.needs_change:

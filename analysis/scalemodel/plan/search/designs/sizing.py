@@ -21,19 +21,16 @@ from ...cluster_model.design.node import MACHINE_KEYS
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...evaluation.decision import Decision
 from ...evaluation.estimates.confidence import DEFAULT_CONFIDENCE
-from ...evaluation.evaluate import evaluate
+from ...evaluation.evaluate import evaluate, evaluate_cluster
 from ...evaluation.observations import fix_with_context
 from ...evaluation.verdict import Verdict
 from ...evaluation.verdict_parts import breaches
 from ...file.inputs.editing import BaseDescription
-lazy from ...evaluation.scenarios.odds import missed_targets, odds_of
+lazy from ...evaluation.scenarios.odds import nodes_for
 lazy from ...evaluation.scenarios.scenarios import Scenarios, round_up_nodes
 
 MAX_SIZING_ROUNDS = 6
 """The number of times that a changed plan is judged and enlarged before its design is rejected."""
-
-type MissedTargets = np.ndarray[Any, Any]
-"""The name of the target that a design misses most in each scenario; empty where it meets all."""
 
 
 class Sampling(NamedTuple):
@@ -139,7 +136,7 @@ class Sizer:
         """The share of the scenarios in which the current design meets all targets at today's load."""
         assert self.sampling is not None
         plan: Any = self.plan
-        return float((missed_targets(Scenarios.of(plan, self.sampling.worlds, self.sampling.seed)) == "").mean())
+        return Scenarios.of(plan, self.sampling.worlds, self.sampling.seed).kept
 
     def varied(self, keys: Change) -> BaseDescription:
         """Return the plan with some keys. Raise InputError if there can be no such plan."""
@@ -195,10 +192,10 @@ class Sizer:
                 plan = self.varied(draft.change)
             except InputError:
                 return None
-            missed = self._missed_by_scenario(plan)
-            keys = self._nodes_for_scenarios(plan, missed)
+            scenarios = self._scenarios_of(plan)
+            keys = {} if scenarios is None else self._nodes_for_scenarios(scenarios)
             if keys == {}:
-                design = self._design_of(draft, plan, missed)
+                design = self._design_of(draft, plan, scenarios)
                 keys = self._keys_for_verdict(design)
                 if keys == {}:
                     return design if self._allows(design.model) else None
@@ -214,35 +211,43 @@ class Sizer:
             verdict = evaluate(model.design, model.workload, model.stated_targets, title="Best design")
             return SizedDesign(draft, verdict, passes=verdict.holds)
         plan = self.varied(draft.change)
-        design = self._design_of(draft, plan, self._missed_by_scenario(plan))
+        design = self._design_of(draft, plan, self._scenarios_of(plan))
         return replace(design, fix=replace(design.fix, grown_model=model), passes=design.verdict.holds)
 
-    def _missed_by_scenario(self, plan: BaseDescription) -> MissedTargets | None:
-        return missed_targets(self.sampling.scenarios(plan)) if self.sampling and plan.uncertain else None
+    def _scenarios_of(self, plan: BaseDescription) -> Scenarios | None:
+        return self.sampling.scenarios(plan) if self.sampling and plan.uncertain else None
 
-    def _design_of(self, draft: Fix[Any], plan: BaseDescription, missed: MissedTargets | None) -> SizedDesign:
+    def _verdict_on(self, plan: BaseDescription, scenarios: Scenarios | None) -> Verdict[Any]:
+        """Return what `evaluate` does. Unless the search has scenarios of its own, both judge the same ones."""
+        if scenarios and self.sampling and self.sampling == Sampling(self.sampling.confidence):
+            return evaluate_cluster(scenarios.plan, scenarios.today or scenarios)
+        return evaluate(plan)
+
+    def _design_of(self, draft: Fix[Any], plan: BaseDescription, scenarios: Scenarios | None) -> SizedDesign:
         """Return the plan of a draft as a design. It passes if it is within its budget, once it is large enough."""
         change = self._completed(draft.change)
-        verdict = evaluate(plan) if change else self.current
+        verdict = self._verdict_on(plan, scenarios) if change else self.current
         decision = verdict._decision
         fix = replace(draft, model=decision.planned, change=change, grown_model=decision.at_horizon)
-        if self.sampling is None or missed is None:
+        if self.sampling is None or scenarios is None:
             certainty = self.sampling and float(verdict.holds)  # no uncertain input is left
             return SizedDesign(fix, verdict, fix.is_within_budget, self.decision.calibrated, probability=certainty)
-        probability = float((missed == "").mean())
+        probability = scenarios.kept
+        missed = scenarios.missed
         is_within_budget = fix.is_within_budget and probability >= self.sampling.confidence
         most_missed = str(mode(missed[missed != ""])) if probability < 1 else ""
         return SizedDesign(
             fix, verdict, is_within_budget, self.decision.calibrated, probability=probability, most_missed=most_missed
         )
 
-    def _nodes_for_scenarios(self, plan: Any, missed: MissedTargets | None) -> Change | None:
+    def _nodes_for_scenarios(self, scenarios: Scenarios) -> Change | None:
         """Return the keys for the nodes that enough scenarios need. Empty if the plan has them; None if none help."""
         sampling = self.sampling
-        if sampling is None or missed is None or np.isin(missed, ("", "cost")).mean() >= sampling.confidence:
+        plan = scenarios.plan
+        if sampling is None or np.isin(scenarios.missed, ("", "cost")).mean() >= sampling.confidence:
             return {}
         # The scenarios interpolate between sizes, so they can name a size that has just failed.
-        needed_nodes = max(odds_of(sampling.scenarios(plan)).nodes_for(sampling.confidence), plan.design.nodes + 1)
+        needed_nodes = max(nodes_for(scenarios, sampling.confidence), plan.design.nodes + 1)
         (nodes,) = round_up_nodes(np.array([needed_nodes]), plan.design.step, self.allowed)
         if math.isinf(nodes) or nodes > (plan.design.placing.most_nodes or math.inf):
             return None
