@@ -1,9 +1,8 @@
-"""A search sizes a design from the few sizes near its confidence, and its verdict reuses the same scenarios."""
+"""A search samples each size of a design once, and its verdict reuses these scenarios."""
 
 import pytest
 
 from scalemodel.plan import Plan, explore, optimize
-from scalemodel.plan.evaluation.scenarios.odds import nodes_for, odds_of
 from scalemodel.plan.evaluation.scenarios.sample_points import SamplePoints
 from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios
 from scalemodel.plan.search.designs.sizing import Sizer
@@ -11,12 +10,12 @@ from scalemodel.plan.search.designs.sizing import Sizer
 RATE = {"p5": 10_000, "p50": 30_000, "p95": 90_000}
 
 
-def plan_with(rate=RATE, targets=None, **workload):
+def plan_with(**workload):
     return Plan.of(
         system="cassandra",
-        workload={"rate": rate, "objects": 10**8, "object_bytes": 1000, "alpha": 0.8} | workload,
+        workload={"rate": RATE, "objects": 10**8, "object_bytes": 1000, "alpha": 0.8} | workload,
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge"},
-        targets={"utilisation": "70%", "tolerate": "zone"} | (targets or {}),
+        targets={"utilisation": "70%", "tolerate": "zone"},
     )
 
 
@@ -32,33 +31,6 @@ def calls_of(monkeypatch, owner, name):
     return calls
 
 
-@pytest.mark.parametrize(
-    "keys",
-    [
-        {},
-        {"targets": {"read_p99": "4 ms"}},
-        {"targets": {"read_p99": "0.01 ms"}},
-        {"alpha": 1.3},
-        {"rate": 1000, "objects": {"p5": 10**9, "p50": 3 * 10**9, "p95": 6 * 10**9}},
-    ],
-    ids=["utilisation", "latency", "latency when idle", "hot key", "data"],
-)
-@pytest.mark.slow
-def test_the_sizes_near_a_confidence_give_the_nodes_of_all_sizes(keys):
-    scenarios = Scenarios.of(plan_with(**keys), 64)
-    odds = odds_of(scenarios)
-    for confidence in (0.6, 0.8, 0.95):
-        assert scenarios.kept < confidence
-        assert nodes_for(scenarios, confidence) == odds.nodes_for(confidence)
-
-
-def test_few_sizes_are_tried_for_a_confidence(monkeypatch):
-    scenarios = Scenarios.of(plan_with(), 64)
-    tried_sizes = calls_of(monkeypatch, Scenarios, "uses")
-    assert nodes_for(scenarios, 0.95) == 21
-    assert len(tried_sizes) <= 4
-
-
 @pytest.mark.parametrize("growth", [0.0, 0.3])
 def test_a_row_samples_each_size_once_and_has_the_verdict_of_its_plan(monkeypatch, growth):
     plan = plan_with(growth=growth)
@@ -66,7 +38,7 @@ def test_a_row_samples_each_size_once_and_has_the_verdict_of_its_plan(monkeypatc
     samplings = calls_of(monkeypatch, SamplePoints, "of")
     designs = explore(plan, machine=["i4i.2xlarge"])
     sampled_sizes = [sampled.design.nodes for sampled, *_ in samplings if sampled is not plan]
-    assert not full_sizings
+    assert len(full_sizings) == 1
     assert len(set(sampled_sizes)) == len(sampled_sizes) == 2
     assert designs.best._decision.kept == plan.replace(**designs.change).evaluate().scenarios.kept
 

@@ -163,26 +163,15 @@ def adverse_inputs(scenarios: Scenarios, confidence: float) -> Iterator[dict[str
 
 def odds_of(scenarios: Scenarios) -> Odds:
     """Evaluate a plan in each of its scenarios."""
-    needed_nodes = _whole_nodes(scenarios, scenarios.needed(scenarios.designs()))
+    plan = scenarios.plan
+    design = plan.design
+    needed_nodes = np.maximum(scenarios.needed(scenarios.designs()), scenarios.filled(design))
+    if cannot_lose(design, plan.targets):
+        needed_nodes = np.maximum(needed_nodes, 2 if plan.targets.tolerate == "node" else math.inf)
+    needed_nodes = round_up_nodes(needed_nodes, design.step)
     table = {
         **scenarios.drawn,
         "broken": scenarios.missed,
         "needed": np.where(np.isinf(needed_nodes), np.nan, needed_nodes),
     }
-    return Odds(table, scenarios.plan.design.nodes)
-
-
-def nodes_for(scenarios: Scenarios, confidence: float) -> float:
-    """Return `Odds.nodes_for` of a plan that misses the confidence, without sizing every scenario."""
-    needed_nodes = _whole_nodes(scenarios, scenarios.needed_near(confidence))
-    return float(np.quantile(needed_nodes, confidence, method="inverted_cdf"))
-
-
-def _whole_nodes(scenarios: Scenarios, nodes_for_load: Floats) -> Floats:
-    """Return the even clusters that also hold the data, and can lose what the targets say."""
-    plan = scenarios.plan
-    design = plan.design
-    needed_nodes = np.maximum(nodes_for_load, scenarios.filled(design))
-    if cannot_lose(design, plan.targets):
-        needed_nodes = np.maximum(needed_nodes, 2 if plan.targets.tolerate == "node" else math.inf)
-    return round_up_nodes(needed_nodes, design.step)
+    return Odds(table, design.nodes)

@@ -270,10 +270,9 @@ class Scenarios:
         sampled_uses = np.array([max(*use.values(), 1e-300) for use in uses])
         return busiest_resource(self.samples, uses, disks)[0], sampled_uses
 
-    def uses(self, designs: Sequence[Design], *, all_targets: bool = True) -> dict[str, Floats]:
+    def uses(self, designs: Sequence[Design]) -> dict[str, Floats]:
         """Return the load relative to each target's highest rate in each scenario; above 1, the target is missed."""
-        load_uses = self._load_uses(designs, all_targets=all_targets)
-        return load_uses | self._recovery_use(designs) | self._size_uses(designs)
+        return self._load_uses(designs, all_targets=True) | self._recovery_use(designs) | self._size_uses(designs)
 
     @cached_property
     def own_uses(self) -> dict[str, Floats]:
@@ -384,40 +383,6 @@ class Scenarios:
                 return size_at_limit(np.array(tried_sizes), np.array(uses))
             next_size = tried_sizes[-1] * float(uses[-1][unresolved].min())
             index = max(index, bisect_right(sizes, next_size) - 1) if next_size < math.inf else index
-
-    def needed_near(self, confidence: float) -> Floats:
-        """Return `needed` for a plan that misses a confidence, from the two sizes between which it is reached.
-
-        The result for a scenario that needs a smaller or a larger size is only on the correct side of these.
-        """
-        designs = self.designs()
-        nodes = designs[0].nodes
-        filled_nodes = self.filled(self.plan.design)
-        own_use = _highest(self.own_uses)
-        is_infeasible = (self._hottest_key_use(designs) > 1) | np.isinf(own_use)
-        has_tighter_target = bool((own_use > self.own_uses["utilisation"]).any())
-
-        def nodes_in_proportion(size: int, use: Floats) -> float:
-            needed_nodes = np.where(is_infeasible, math.inf, np.maximum(size * use, filled_nodes))
-            return float(np.quantile(needed_nodes, confidence, method="inverted_cdf"))
-
-        estimate = nodes_in_proportion(nodes, own_use)
-        if math.isinf(estimate):
-            return np.full(len(self), math.inf)
-        sizes = self.sizes(designs[0])
-        too_small = -1
-        enough = min(bisect_right(sizes, MOST_TIMES * estimate) + 1, len(sizes))
-        uses = {}
-        while enough - too_small > 1:
-            index = min(max(bisect_right(sizes, estimate) - 1, too_small + 1), enough - 1)
-            nodes = sizes[index]
-            uses[nodes] = _highest(self.uses(with_nodes(designs, nodes), all_targets=has_tighter_target))
-            estimate = nodes_in_proportion(nodes, uses[nodes])
-            if estimate > nodes:
-                too_small = index
-            else:
-                enough = index
-        return size_at_limit(np.array(sorted(uses)), np.array([uses[size] for size in sorted(uses)]))
 
     def sizes(self, design: Design) -> list[int]:
         """Return the cluster sizes to try. All designs use the same sizes, so that they share cached results."""

@@ -26,7 +26,7 @@ from ...evaluation.observations import fix_with_context
 from ...evaluation.verdict import Verdict
 from ...evaluation.verdict_parts import breaches
 from ...file.inputs.editing import BaseDescription
-lazy from ...evaluation.scenarios.odds import nodes_for
+lazy from ...evaluation.scenarios.odds import odds_of
 lazy from ...evaluation.scenarios.scenarios import Scenarios, round_up_nodes
 
 MAX_SIZING_ROUNDS = 6
@@ -247,7 +247,7 @@ class Sizer:
         if sampling is None or np.isin(scenarios.missed, ("", "cost")).mean() >= sampling.confidence:
             return {}
         # The scenarios interpolate between sizes, so they can name a size that has just failed.
-        needed_nodes = max(nodes_for(scenarios, sampling.confidence), plan.design.nodes + 1)
+        needed_nodes = max(odds_of(scenarios).nodes_for(sampling.confidence), plan.design.nodes + 1)
         (nodes,) = round_up_nodes(np.array([needed_nodes]), plan.design.step, self.allowed)
         if math.isinf(nodes) or nodes > (plan.design.placing.most_nodes or math.inf):
             return None
