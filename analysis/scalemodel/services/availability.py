@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._base.mapping import FrozenMapping
 from .._base.special import binomial
 from .components import IDLE_RATE, ClusterRules, Part, Request, Rules, Steps, System
 from .losses import call_copies, nodes_for_rate
@@ -73,7 +72,7 @@ def written_components(system: System, request: Request) -> set[str]:
 
 
 def availability(
-    system: System, request: Request, rates: Mapping[str, float], held_nodes: Mapping[str, float] = FrozenMapping({})
+    system: System, request: Request, rates: Mapping[str, float], held_nodes: Mapping[str, float] = frozendict()
 ) -> float:
     """Return the share of the time in which all components of a request have enough nodes for their load.
 
@@ -92,7 +91,7 @@ def availability(
 
 
 def downtimes(
-    system: System, request: Request, rates: Mapping[str, float], held_nodes: Mapping[str, float] = FrozenMapping({})
+    system: System, request: Request, rates: Mapping[str, float], held_nodes: Mapping[str, float] = frozendict()
 ) -> dict[str, float]:
     """Return the unavailability that each component alone causes for a request, in descending order."""
     writes = written_components(system, request)

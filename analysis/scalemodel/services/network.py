@@ -15,7 +15,6 @@ from functools import cached_property
 from itertools import accumulate, combinations, compress, islice
 from typing import NamedTuple
 
-from .._base.mapping import FrozenMapping
 from ..latency import Constant
 from .components import Call, Level, Part, Request, Steps, System, Targets
 from .losses import nodes_left
@@ -186,7 +185,7 @@ class _Site(NamedTuple):
 
 def _layout(
     system: System, lost: tuple[Level, ...], failed: Collection[int], damaged: Collection[int]
-) -> FrozenMapping[str, tuple[_Site, ...]]:
+) -> frozendict[str, tuple[_Site, ...]]:
     """Return the sites that receive the calls of each component. A component that is down keeps its first."""
     layout = {}
     for name, part in system.parts.items():
@@ -202,7 +201,7 @@ def _layout(
             for region in sites.keys() & damaged:
                 sites = _after_loss(system, part, sites, region, _without_regions(lost))
         layout[name] = tuple(site for site in sites.values() if site.nodes_left) or (sites[regions[0]],)
-    return FrozenMapping(layout)
+    return frozendict(layout)
 
 
 def _after_loss(

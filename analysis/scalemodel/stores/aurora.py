@@ -11,7 +11,6 @@
 
 import math
 
-from .._base.mapping import FrozenMapping
 from ..units import TiB
 from .connection_limits import SUPERUSER_CONNECTIONS, DefaultLimit, rds_postgresql_limit
 from .machine_classes import AURORA_CLASSES
@@ -109,6 +108,6 @@ AURORA = Store(
     exporters=(POSTGRESQL_EXPORTER, MYSQL_EXPORTER),
     terms=ServiceTerms(sla=0.9999, free_replication=True, io_optimized_price_factors=(1.3, 2.25)),
     connection_limit=LIMIT_OF_ANY_ENGINE,
-    connection_limit_by_engine=FrozenMapping(LIMIT_BY_ENGINE),
+    connection_limit_by_engine=frozendict(LIMIT_BY_ENGINE),
     max_cpu_factor=SQL_CPU_UNCERTAINTY,
 )

@@ -17,7 +17,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
-from .._base.mapping import FrozenMapping
 from ..cluster.striped import check_topics
 from ..cluster.tables import coordinator_in_each_zone
 from ..errors import InputError
@@ -149,7 +148,7 @@ KAFKA = Store(
     ),
     cpu=CPU,
     fresh_reads="nothing extra, because consumers see only messages that all in-sync replicas have",
-    write_levels=FrozenMapping({"acks=1": 1, **dict.fromkeys(ACKS_ALL_WORDS, "IN_SYNC")}),
+    write_levels=frozendict({"acks=1": 1, **dict.fromkeys(ACKS_ALL_WORDS, "IN_SYNC")}),
     also=("apache kafka", "confluent"),
     min_machine=MinMachine(2, 8 * GB, "an assumption: a broker needs memory for its heap and for the page cache"),
     quotas=(MESSAGE_SIZE_QUOTA._replace(key="max_item"),),

@@ -9,7 +9,6 @@
 
 from typing import Literal
 
-from .._base.mapping import FrozenMapping
 from ..units import GB, MiB
 from .exporter import Exporter, ServerLatency, client_histogram
 from .machine_classes import MinMachine
@@ -111,7 +110,7 @@ MONGODB = Store(
         200, 390, 3, "fitted to YCSB with 50% reads on 1 and 3 nodes; the cost per kB is assumed", BENCHANT_URL
     ),
     fresh_reads="read concern linearizable: a round trip from the primary to a majority",
-    write_levels=FrozenMapping({"majority": "QUORUM"}),
+    write_levels=frozendict({"majority": "QUORUM"}),
     ships_after_apply=True,
     max_voters=7,  # https://www.mongodb.com/docs/v3.2/tutorial/configure-a-non-voting-replica-set-member/
     also=("mongo", "atlas"),

@@ -1,6 +1,5 @@
 """Products that run another store or speak its protocol. Each lists only the rules in which it differs."""
 
-from .._base.mapping import FrozenMapping
 from ..units import GB, MB, GiB, MiB, TiB
 from .aurora import AURORA
 from .class_limits import MSK_QUOTAS, OPENSEARCH_QUOTAS, REDPANDA_SETTINGS
@@ -108,7 +107,7 @@ MEMORYDB = REDIS.product(
     terms=ServiceTerms(
         sla=0.9999,
         free_replication=True,
-        write_price_by_engine=FrozenMapping({"valkey": WritePrice(0.04e-9, free_bytes_per_month=10e12)}),  # unverified
+        write_price_by_engine=frozendict({"valkey": WritePrice(0.04e-9, free_bytes_per_month=10e12)}),  # unverified
     ),
     manages=("redis", "redis-sentinel"),
 )
@@ -227,7 +226,7 @@ RDS = POSTGRESQL.product(
     Rule("placement.most_nodes", 17, "a primary, its standby and 15 read replicas", RDS_GUIDE),
     Rule("placement.max_replicas", 17, "more read replicas need cascading replication", RDS_GUIDE),
     Rule("placement.max_data", int(64 * TiB), "the storage volume of an instance holds up to 64 TiB", RDS_STORAGE_DOCS),
-    write_levels=FrozenMapping({**POSTGRESQL.write_levels, **dict.fromkeys(SYNCHRONOUS_WORDS, IN_SYNC)}),
+    write_levels=frozendict({**POSTGRESQL.write_levels, **dict.fromkeys(SYNCHRONOUS_WORDS, IN_SYNC)}),
     promotable=_rds_promotable,
     also=("rds postgres", "rds postgresql", "rds mysql", "rds mariadb"),
     coordinator="",
@@ -238,7 +237,7 @@ RDS = POSTGRESQL.product(
     connection_limit=RDS_MYSQL_LIMIT._replace(
         title="RDS for PostgreSQL", connections=rds_postgresql_limit, reserved=SUPERUSER_CONNECTIONS
     ),
-    connection_limit_by_engine=FrozenMapping(
+    connection_limit_by_engine=frozendict(
         {
             "mysql": RDS_MYSQL_LIMIT,
             "mariadb": RDS_MYSQL_LIMIT._replace(title="RDS for MariaDB", connections=_rds_mariadb_limit),
@@ -317,7 +316,7 @@ REDPANDA = KAFKA.product(
     ),
     Rule("consistency", {"reads": 1, "writes": "QUORUM"}, "acks=all waits for a majority", REDPANDA_DOCS, "quorum"),
     Rule("placement.min_in_sync", 1, "the Raft majority applies instead", REDPANDA_DOCS),
-    write_levels=FrozenMapping({**KAFKA.write_levels, **dict.fromkeys(ACKS_ALL_WORDS, "QUORUM")}),
+    write_levels=frozendict({**KAFKA.write_levels, **dict.fromkeys(ACKS_ALL_WORDS, "QUORUM")}),
     coordinator="",
     quotas=(KAFKA.quotas[0]._replace(remedy="Raise max.message.bytes of the topic", source=REDPANDA_SETTINGS),),
     exporters=(),

@@ -3,7 +3,6 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from .._base.mapping import FrozenMapping
 from ..units import GiB
 from .rules import Rule
 
@@ -98,7 +97,7 @@ class ServiceTerms(NamedTuple):
     io_optimized_price_factors: tuple[float, float] | None = None
     volume: VolumePrices | None = None
     volume_throughput: VolumeThroughput | None = None
-    write_price_by_engine: Mapping[str, WritePrice] = FrozenMapping({})
+    write_price_by_engine: Mapping[str, WritePrice] = frozendict()
 
 
 NO_TERMS = ServiceTerms()

@@ -5,7 +5,6 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
-from .._base.mapping import FrozenMapping
 from .connection_limits import DefaultLimit
 from .exporter import Exporter
 from .log_segments import Segments
@@ -133,14 +132,14 @@ class Store:
     exporters: tuple[Exporter, ...] = field(default=(), repr=False)
     terms: ServiceTerms = field(default=NO_TERMS, repr=False)
     connection_limit: DefaultLimit | None = field(default=None, repr=False)
-    connection_limit_by_engine: Mapping[str, DefaultLimit] = field(default=FrozenMapping({}), repr=False)
+    connection_limit_by_engine: Mapping[str, DefaultLimit] = field(default=frozendict(), repr=False)
     manages: tuple[str, ...] = field(default=(), repr=False)
     keeps_rules_on_classes: bool = field(default=False, repr=False)
     serves_as_cache: bool = field(default=False, repr=False)
     interchangeable_with: str = field(default="", repr=False)
     has_reserve: bool = field(default=False, repr=False)
     rebalances_shards: bool = field(default=True, repr=False)
-    write_levels: Mapping[str, int | str] = field(default=FrozenMapping({}), repr=False)
+    write_levels: Mapping[str, int | str] = field(default=frozendict(), repr=False)
     ships_after_flush: bool = field(default=False, repr=False)
     ships_after_apply: bool = field(default=False, repr=False)
     promotable: Callable[[Placing, int], int] | None = field(default=None, repr=False)
@@ -195,7 +194,7 @@ class Store:
             "also": (),
             "terms": NO_TERMS,
             "connection_limit": None,
-            "connection_limit_by_engine": FrozenMapping({}),
+            "connection_limit_by_engine": frozendict(),
             "manages": (),
         }
         return replace(self, name=name, title=title, rules=(*inherited_rules, *rules), base=self, **own_fields | fields)

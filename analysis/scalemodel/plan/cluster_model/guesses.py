@@ -5,7 +5,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Literal, NamedTuple, get_args
 
-from ..._base.mapping import FrozenMapping
 from ...display import format_share
 from ..wording.text import counted, listed
 
@@ -349,7 +348,7 @@ class End[T]:
 
     label: str
     vary: Callable[[T], T] | None = None
-    keys: Mapping[str, Any] = FrozenMapping({})
+    keys: Mapping[str, Any] = frozendict()
     value: str = ""
     value_in: Callable[[T], str] | None = None
 
@@ -400,7 +399,7 @@ class Variation[T]:
     subject: str = ""
     label: str = ""
     key: str = ""
-    components: Mapping[str, str] = FrozenMapping({})
+    components: Mapping[str, str] = frozendict()
     affects_verdict: bool = True
     warning: str = ""
     affects_reads: bool = True
@@ -408,9 +407,9 @@ class Variation[T]:
     metrics: frozenset[str] = frozenset()
     premise: str = ""
     measure: str = ""
-    component_premises: Mapping[str, str] = FrozenMapping({})
+    component_premises: Mapping[str, str] = frozendict()
     remeasure: str = ""
-    missing_keys: Mapping[str, tuple[str, ...]] = FrozenMapping({})
+    missing_keys: Mapping[str, tuple[str, ...]] = frozendict()
 
     def __post_init__(self) -> None:
         for name in ("subject", "label", "key", "measure"):

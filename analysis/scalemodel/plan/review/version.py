@@ -7,7 +7,6 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from ..._base.mapping import FrozenMapping
 from ..evaluation.decision import Decision
 from ..evaluation.json_fields import finite
 from ..evaluation.verdict import Verdict
@@ -36,7 +35,7 @@ class Version:
 
     @classmethod
     def read(
-        cls, path: Path, overrides: Mapping[str, Any] | None = None, kept: Mapping[KeyPath, Any] = FrozenMapping({})
+        cls, path: Path, overrides: Mapping[str, Any] | None = None, kept: Mapping[KeyPath, Any] = frozendict()
     ) -> Version:
         """Read and evaluate a plan, as if its file still had the `kept` keys.
 

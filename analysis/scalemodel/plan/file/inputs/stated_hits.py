@@ -3,7 +3,6 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ...._base.mapping import FrozenMapping
 from ....cache.observed_hits import CacheUse, ObservedHits
 from ....services.components import System
 from ...machines.catalogue import MachineType
@@ -78,7 +77,7 @@ def stated_hits(system: System, tables: Mapping[str, Any]) -> dict[str, StatedHi
 
 
 def memory_changes(
-    old: Mapping[str, StatedHits], new: Mapping[str, StatedHits], first: Mapping[str, StatedHits] = FrozenMapping({})
+    old: Mapping[str, StatedHits], new: Mapping[str, StatedHits], first: Mapping[str, StatedHits] = frozendict()
 ) -> list[MemoryChange]:
     """Return the caches whose unchanged hits do not fit their new memory. An observed hit ratio follows by itself.
 

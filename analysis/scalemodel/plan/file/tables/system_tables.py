@@ -6,7 +6,6 @@ from typing import Annotated, Any, Literal, get_args
 
 from pydantic import AfterValidator, ConfigDict, Discriminator, Field, Tag
 
-from ...._base.mapping import FrozenMapping
 from ....errors import InputError
 from ....failures import USUAL_ZONE
 from ....services.components import Level, Part, Regions, Request, System
@@ -206,7 +205,7 @@ class SystemTables(StrictTable):
         latency = part.latency + part.rules.queue.remote_wait(trip_seconds)
         return replace(part, latency=latency, rules=replace(part.rules, latency=latency))
 
-    def build(self, stores_with_rules: Mapping[str, Part] = FrozenMapping({})) -> System:
+    def build(self, stores_with_rules: Mapping[str, Part] = frozendict()) -> System:
         """Return the system that the tables describe, given its stores with rules of their own."""
         if not self.requests:
             raise InputError('[requests] is empty: add one, such as page = { rate = 100, service = "web" }')

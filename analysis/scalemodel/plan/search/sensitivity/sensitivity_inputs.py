@@ -7,7 +7,6 @@ from dataclasses import replace
 from heapq import nlargest
 from typing import Any, NamedTuple
 
-from ...._base.mapping import FrozenMapping
 from ....services.components import Part, Request, System
 from ....services.queue_rules import QueueRules
 from ....stores.any_store import CONTENTION_KEY
@@ -70,7 +69,7 @@ class VariedInput(NamedTuple):
     low: Any
     high: Any
     default: bool = False
-    held: Mapping[str, Any] = FrozenMapping({})
+    held: Mapping[str, Any] = frozendict()
 
     def keys_for(self, value: Any) -> dict[str, Any]:
         """Return the change that gives the input a value."""
