@@ -1,6 +1,6 @@
-"""An immutable, hashable mapping for the fields of frozen models, and mappings without their missing values."""
+"""An immutable, hashable mapping for the fields of frozen models, and small functions of mappings."""
 
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 
 from ..errors import InputTypeError
 from .check import quoted
@@ -45,3 +45,8 @@ class FrozenMapping[K, V](Mapping[K, V]):
 def without_none[K, V](mapping: Mapping[K, V | None]) -> dict[K, V]:
     """Return the items whose value is not None."""
     return {key: value for key, value in mapping.items() if value is not None}
+
+
+def all_keys[K](mappings: Iterable[Iterable[K]]) -> list[K]:
+    """Return the keys of some mappings, each once and in the order of their first appearance."""
+    return list(dict.fromkeys(key for mapping in mappings for key in mapping))

@@ -7,7 +7,7 @@ it is computed at a few sample points and interpolated.
 
 import math
 from bisect import bisect_right
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
@@ -16,6 +16,7 @@ import numpy as np
 
 from ...._base import check as _check
 from ...._base.arrays import Floats, Ints
+from ...._base.mapping import all_keys
 from ...._planner.headroom import highest
 from ....capacity import MOST_TIMES
 from ....errors import InputError
@@ -303,7 +304,7 @@ class Scenarios:
             uses = {"utilisation": rates * use_per_request}
             if all_targets:
                 target_uses = [use_by_target(*pair, lost) for pair in zip(models, self.limits, strict=True)]
-                for name in _names_in(target_uses):
+                for name in all_keys(target_uses):
                     ratios = [use.get(name, 0.0) for use in target_uses] / utilisations
                     # a target that is met at the utilisation limit has the rate of that limit
                     ratios[np.abs(ratios - 1) < SAME_RATE_TOLERANCE] = 1 - SAME_RATE_TOLERANCE
@@ -315,7 +316,7 @@ class Scenarios:
         """Return the uses of quotas, pooled connections and the error budget; infinite where nodes do not help."""
         shares = [size_limit_shares(*pair) for pair in zip(self.models(designs), self.limits, strict=True)]
         uses: dict[str, Floats] = {}
-        for name in _names_in(shares):
+        for name in all_keys(shares):
             use = self.samples.interpolate([share.get(name, 0.0) for share in shares])
             if name in RATE_QUOTAS:
                 sampled_peaks = self._relative_to_median(lambda workload: workload.load.peak())
@@ -501,10 +502,6 @@ class ScenarioScreen:
             use = np.maximum(use, rates * busiest_resource(scenarios.samples, resource_uses, disk_uses))
         use[np.isin(machines, self.exempt)] = 0.0
         return np.quantile(use, self.confidence * (1 - 1e-9), axis=1, method="inverted_cdf")
-
-
-def _names_in(mappings: Iterable[Mapping[str, Any]]) -> list[str]:
-    return list(dict.fromkeys(name for mapping in mappings for name in mapping))
 
 
 def _highest(uses: Mapping[str, Floats]) -> Floats:

@@ -11,7 +11,6 @@ from ...cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
 from ...cluster_model.state.consistency import level_name, waits_of
 from ...cluster_model.state.guarantees import FRESH, FRESH_IN_REGION, Advantage, survival_advantages, write_advantages
 from ..answer.analysis import ChoiceAnalysis
-from ..answer.used_defaults import concerns
 from .levels import ConsistencyOption, own_guarantees, replicas_at_risk, stale_reads_clause
 
 MAX_LATENCY_RATIO = 0.98
@@ -65,7 +64,7 @@ class LevelAnalysis(ChoiceAnalysis[ConsistencyOption]):
     @property
     def misses_target_that_levels_affect(self) -> bool:
         """Whether the plan misses a target for latency, stale reads or availability."""
-        return not self.decision.holds and concerns(self.question, self.decision.missed)
+        return super().misses_own_target
 
     @property
     def misses_own_target(self) -> bool:
