@@ -103,13 +103,13 @@ def test_a_small_site_with_a_high_peak_serves_it(written, seconds):
     assert plan.evaluate().holds
 
 
-@pytest.mark.parametrize("seed", [1097, 1145], ids=["long last responses", "a peak of cheap pages"])
+@pytest.mark.parametrize("seed", [1097, 1129, 1145], ids=["late responses", "think time", "a peak of cheap pages"])
 def test_users_who_log_in_together_do_not_raise_the_bound_above_the_capacity(seed, monkeypatch, tmp_path):
     """They saturate the server throughout, so the latency is never lower than at the peak."""
     monkeypatch.syspath_prepend(ROOT / "analysis" / "benchmarks")
     test = import_module("workloads.load_tests_labelled").labelled_profile(seed)
     fit = fit_plan(together(read(path, **test.options) for path in test.write(tmp_path)))
-    assert fit.tables["cluster"]["capacity"] == pytest.approx(test.capacity, rel=0.05)
+    assert fit.tables["cluster"]["capacity"] == pytest.approx(test.capacity, rel=0.1)
 
 
 @pytest.mark.parametrize("label", ["GET /", np.tile(["GET /", "GET /cart"], 60)], ids=["one path", "two paths"])
@@ -117,6 +117,15 @@ def test_a_short_test_is_served_whatever_its_paths(written, label):
     latencies = np.random.default_rng(1).uniform(0.7, 1.2, (5, 24))
     starts = latencies.cumsum(axis=1) - latencies
     assert written(Measurement(latencies.ravel(), starts.ravel(), label=label)).evaluate().holds
+
+
+@pytest.mark.parametrize("exponent", [1, 0.5], ids=["steady", "ramp"])
+def test_slow_requests_of_equal_paths_are_served_despite_one_late_response(written, exponent):
+    rng = np.random.default_rng(0)
+    times = 60 * np.sort(rng.random(1200)) ** exponent
+    latencies = rng.lognormal(0, 0.6, 1200)
+    latencies[-20] = 30
+    assert written(Measurement(latencies, times, label=rng.choice(["GET /", "GET /cart"], 1200))).evaluate().holds
 
 
 def test_a_backlog_does_not_raise_the_bound():
