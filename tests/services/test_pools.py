@@ -338,9 +338,9 @@ def test_a_pool_with_room_keeps_the_observed_latency(tmp_path, cpu, p99, pool, t
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("cpu", "load", "most"), [(95, {"rate": 200}, 0.013), (85, many_users(200), 0.015)])
+@pytest.mark.parametrize(("cpu", "load", "most"), [(95, {"rate": 200}, 0.016), (85, many_users(200), 0.017)])
 def test_callers_that_split_the_load_and_the_pool_stay_near_the_observed_latency(tmp_path, cpu, load, most):
-    """A plain queue with the observed p99 gives 12 ms. At 85%, more of the longer queue is simulated."""
+    """A plain queue with the observed p99 gives 12 ms. The unscaled busy periods gave 29 ms at 95%."""
     store = OBSERVED_STORE.replace("80%", f"{cpu}%").replace("39 ms", "10 ms")
     system = observed_store(tmp_path, store, **dict.fromkeys("abcd", (load, 2))).system
     assert 0.0115 < simulate(system, calls=1e6, progress=False).percentile("a", 0.99)[1] < most
@@ -348,9 +348,9 @@ def test_callers_that_split_the_load_and_the_pool_stay_near_the_observed_latency
 
 @pytest.mark.slow
 def test_the_busy_periods_of_others_count_also_where_the_wait_is_scaled_down(tmp_path):
-    """Plain queues with the observed p99 give 16 to 17.5 ms, and the model has 11.5 ms."""
+    """Plain queues with the observed p99 give 17 ms, or 30 ms if they are also as busy. The model has 11.5 ms."""
     system = observed_store(tmp_path, busy_store(10), app=({"rate": 100}, 1), feed=({"rate": 700}, None)).system
-    assert 0.016 < simulate(system, calls=1e6, progress=False).percentile("app", 0.99)[1] < 0.02
+    assert 0.022 < simulate(system, calls=1e6, progress=False).percentile("app", 0.99)[1] < 0.03
 
 
 @pytest.mark.slow

@@ -181,7 +181,7 @@ class SimulationTables:
             wait = held_wait(load, loads, system.parts[store], self.arrivals[store], network.lost)
             if wait.observed and self._has_modelled_wait(store):
                 own_share = min(load.rate / load.node_share / self.arrivals[store].rate, 1.0)
-                simulated_share = (1 - own_share) * wait.share
+                simulated_share = (1 - own_share) * math.sqrt(wait.share)
                 mean_wait = self._loaded_pools[owner, store].added_seconds
                 wait = HeldWait(wait.observed, simulated_share * wait.share, fixed=(1 - simulated_share) * mean_wait)
             self._held_waits[name] = wait
@@ -192,7 +192,8 @@ class SimulationTables:
         Beside an observed latency, that mean then replaces the simulated wait behind a pool's own calls. The simulated
         queue can be longer than the real one, and the part of it that waits in a pool would add to a response that
         already includes it. The wait behind other calls stays simulated, because their busy periods fill the pool.
-        These periods are only as real as the queue, so only its `HeldWait.share` of that wait stays simulated.
+        These periods are only as real as the queue, so `HeldWait.share` also scales the variance of that wait.
+        Scaling the wait itself by that share gave half the p99 of a worker that is really as busy as observed.
         """
         return self._random_shares[store] == 1 and max(self.arrivals[store].dealt_batches(1), default=1) == 1
 
