@@ -166,7 +166,7 @@ def test_the_estimate_decides_if_its_lower_end_exceeds_the_model_by_a_tenth(monk
 
 @pytest.mark.parametrize(
     ("target", "longest", "holds"),
-    [(1.4, 1.3, True), (1.6, 1.7, False), (1.2, 1.1, False), (1.8, 1.9, True), (1.4, math.inf, False)],
+    [(1.4, 1.3, True), (1.6, 1.7, False), (1.2, 1.1, False), (1.8, 1.9, True), (1.6, math.inf, False)],
 )
 def test_the_longest_run_decides_a_target_within_the_interval_of_a_refutation(monkeypatch, target, longest, holds):
     modelled = modelled_p99(modest())

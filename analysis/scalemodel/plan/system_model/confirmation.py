@@ -216,10 +216,11 @@ def _simulated(state: SystemState, targets: Sequence[Target], compared_with: Sys
                 if math.isinf(low) or (grows and exceeds_model):
                     return _Finding({}, state.busiest, [])
                 seconds = estimate if math.isfinite(estimate) else low
-                is_undecided = target.allows(low) and not target.allows(2 * seconds - low)
+                high = 2 * seconds - low
+                is_undecided = target.allows(low) and not target.allows(high)
                 if exceeds_model and is_undecided and compared_with is None:
                     longer = longest_estimate(placement, copy, TIMES[target.metric])
-                    seconds = longer if math.isfinite(longer) else seconds
+                    seconds = longer if math.isfinite(longer) else high
                 if not target.allows(seconds) and exceeds_model and modelled:
                     ratios[target] = max(ratios.get(target, 1.0), seconds / modelled)
     return _Finding(ratios, "", unconfirmed)
