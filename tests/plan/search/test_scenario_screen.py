@@ -104,5 +104,13 @@ def test_the_screen_does_not_move_an_uncertain_disk_to_another_machine():
     rate = {"p5": 1500, "p50": 3000, "p95": 5400}
     plan = plan_with_uncertain_disk(rate, 12, disk, explore={"machine": ["i4i.large", "i4i.xlarge"]})
     search = cluster_search(plan, None, None, {})
-    best = search._screen(search.space, search.sizer.sampling).pop()
+    best = search._screen(search.space).pop()
     assert (best.design.machine, best.min_nodes) == ("i4i.large", 21)
+
+
+def test_a_machine_with_other_scenarios_is_not_screened():
+    search = cluster_search(plan_on(MACHINES[:2]), None, None, {})
+    scenarios = search.sizer.sampling.scenarios(search.sizer.varied({}))
+    screen = ScenarioScreen(scenarios, 0.95, search.space, exempt=[1])
+    use = screen.use(search.design, np.arange(2), np.full(2, np.inf))
+    assert use[0] > use[1] == 0

@@ -2,7 +2,7 @@
 
 import pytest
 
-from scalemodel.plan import Plan, explore, optimize
+from scalemodel.plan import Plan, explore, optimize, optimize_robust
 from scalemodel.plan.evaluation.scenarios.sample_points import SamplePoints
 from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios
 from scalemodel.plan.search.designs.sizing import Sizer
@@ -52,3 +52,9 @@ def test_a_layout_that_risks_writes_is_judged_with_only_one_of_its_caches(monkey
     judged = calls_of(monkeypatch, Sizer, "judged")
     optimize(plan, consistency=["ONE", "LOCAL_QUORUM"], cache=[0, 10**4, 10**5])
     assert sum(draft.sized_for.design.consistency.writes == "ONE" for _, draft in judged) == 1
+
+
+def test_a_search_with_other_scenarios_has_the_verdict_of_evaluate():
+    plan = plan_with()
+    optimum = optimize_robust(plan.replace(explore={"machine": ["i4i.2xlarge"]}), 0.95, 7)
+    assert optimum.best._decision.kept == plan.replace(**optimum.change).evaluate().scenarios.kept
