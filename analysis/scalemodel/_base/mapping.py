@@ -9,8 +9,8 @@ from .check import quoted
 class FrozenMapping[K, V](Mapping[K, V]):
     """An immutable mapping that can be hashed and pickled.
 
-    A `frozendict` cannot replace it: that prints its own name in the repr of each model, and an earlier pickle would
-    load as an empty one.
+    A `frozendict` cannot replace it in a public model: that prints its own name in the model's repr, and an
+    earlier pickle would load as an empty one.
 
     Examples
     --------
@@ -36,7 +36,7 @@ class FrozenMapping[K, V](Mapping[K, V]):
         return len(self._items)
 
     def __hash__(self) -> int:
-        return hash(frozenset(self._items.items()))
+        return hash(frozendict(self._items))
 
     def __repr__(self) -> str:
         return repr(self._items)
@@ -48,5 +48,5 @@ def without_none[K, V](mapping: Mapping[K, V | None]) -> dict[K, V]:
 
 
 def all_keys[K](mappings: Iterable[Iterable[K]]) -> list[K]:
-    """Return the keys of some mappings, each once and in the order of their first appearance."""
+    """Return the keys of some mappings, or the items of other collections, each once and in their order."""
     return list(dict.fromkeys(key for mapping in mappings for key in mapping))

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 lazy import pandas as pd
 
 from .._base import check as _check
+from .._base.json_values import finite_row
 from .._base.terminal import table_text
 from .._planner.situations import LEVELS
 from ..display import Shown, format_share, format_time
@@ -104,8 +105,7 @@ class CrossCheck(Shown):
         components = self.simulated.components.to_dict("records")
         tables = {"requests": self.to_frame().to_dict("records"), "components": components}
         return {"title": self.title, "agrees": self.agrees} | {
-            name: [{key: _finite(value) for key, value in row.items()} for row in records]
-            for name, records in tables.items()
+            name: [finite_row(row) for row in records] for name, records in tables.items()
         }
 
     def __str__(self) -> str:
@@ -187,7 +187,3 @@ def _text_with_margin(pair: Pair) -> str:
     if pair.measure == "served" or not math.isfinite(margin):
         return _text(pair, pair.simulated)
     return f"{_text(pair, pair.simulated)} ± {100 * margin / pair.simulated:.1f}%"
-
-
-def _finite(value: Any) -> Any:
-    return None if isinstance(value, float) and not math.isfinite(value) else value

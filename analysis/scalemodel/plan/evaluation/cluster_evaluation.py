@@ -7,6 +7,7 @@ from typing import Any
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
+from ..._base.json_values import finite, finite_row
 from ..._base.terminal import wrap
 from ..._planner import situations as planner
 from ..._planner.checks import first_failure, missed_checks
@@ -40,7 +41,6 @@ from .display.chart import overview
 from .display.resource_use import ResourceUse, cluster_uses
 from .display.wording import change_text
 from .estimates.confidence import placement_note
-from .json_fields import finite, finite_row
 from .verdict import Verdict
 from .verdict_parts import shows_options
 lazy from .scenarios.odds import Odds

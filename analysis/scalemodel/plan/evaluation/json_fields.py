@@ -1,8 +1,8 @@
 """The checks and the advice of a decision, with the field names that the JSON outputs document."""
 
-import math
 from typing import Any
 
+from ..._base.json_values import finite
 from ..._planner.checks import Check
 from ..._planner.fix import Fix
 from ..wording.tradeoffs import tradeoffs
@@ -10,16 +10,6 @@ from .decision import Decision
 
 EVALUATE_FIELDS = {"target": "promise", "situation": "situation", "limit": "asked", "value": "got", "met": "kept"}
 """The name that ``scalemodel evaluate --json`` has for each field of a check."""
-
-
-def finite(value: Any) -> Any:
-    """Return a value for JSON, which has no infinite numbers."""
-    return None if isinstance(value, float) and not math.isfinite(value) else value
-
-
-def finite_row(row: dict[str, Any]) -> dict[str, Any]:
-    """Return a row with None for each infinite or unknown number."""
-    return {name: finite(value) for name, value in row.items()}
 
 
 def check_fields(decision: Decision[Any], check: Check) -> dict[str, Any]:

@@ -8,6 +8,7 @@ from typing import Any
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
+from ..._base.json_values import finite, finite_row
 from ..._planner.checks import Target
 from ..._planner.fix import Rebuild
 from ..._planner.situations import Situation
@@ -39,7 +40,6 @@ from .decision import Decision
 from .display.call_graph import draw
 from .display.resource_use import ResourceUse, Use
 from .display.table import TableEntry, text_of
-from .json_fields import finite, finite_row
 from .system_caveats import SystemCaveats
 from .system_decision import SystemDecision, corrected_rebuild
 from .verdict import Verdict

@@ -7,8 +7,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from ..._base.json_values import finite
 from ..evaluation.decision import Decision
-from ..evaluation.json_fields import finite
 from ..evaluation.verdict import Verdict
 from ..file.descriptions.overrides import tables_to_override
 from ..file.inputs.differences import KeyValue, inputs_of

@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 
 from ...._base.arrays import Floats
+from ...._base.mapping import all_keys
 from ...cluster_model.moves.machine_loads import DiskUse
 from .sample_points import SamplePoints
 
@@ -29,9 +30,9 @@ def busiest_resource(samples: SamplePoints, uses: Sequence[Mapping[str, Any]], d
         For each sampled plan, where the plans differ in the share of their data that is in the page cache.
     """
     absent = np.zeros_like(next(iter(uses[0].values())))
-    names = dict.fromkeys(name for use in uses for name in use)
+    names = all_keys(uses)
     by_resource = {name: np.column_stack([use.get(name, absent) for use in uses]) for name in names}
-    cpu = by_resource.pop(next(iter(names)))
+    cpu = by_resource.pop(names[0])
     cpu_use = highest_use = samples.interpolate(cpu)
 
     def interpolate(values: Floats) -> Floats:

@@ -10,6 +10,7 @@ from typing import Any, ClassVar
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
+from ...._base.json_values import finite_row
 from ...._base.terminal import bullet, wrap
 from ....display import format_share, html_table, html_text, small
 from ...cluster_model.model import has_bounded_capacity
@@ -17,7 +18,6 @@ from ...cluster_model.wording.bill_wording import basis_text
 from ...cluster_model.wording.notes import billing_notes, hit_ratio_note
 from ...evaluation.display.wording import keys_text
 from ...evaluation.estimates.estimate_wording import estimate_sentence, state_clause
-from ...evaluation.json_fields import finite_row
 from ...evaluation.verdict_parts import lower_bound_text
 from ...forecasting.wording import horizon_of
 from ...wording.note import Note, of_kind, summary_texts, texts_of, updated
