@@ -8,6 +8,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from .._base.mapping import FrozenMapping
+
 
 class MinMachine(NamedTuple):
     """The smallest machine that a vendor advises for production.
@@ -83,7 +85,7 @@ class MachineClasses:
     pattern: str
     families: tuple[Family, ...] = field(repr=False)
     reserved: float | None = None
-    engines: Mapping[str, float] = frozendict()
+    engines: Mapping[str, float] = FrozenMapping({})
     local_disks: bool = False
     maxmemory: bool = False
     identifies_product: bool = False
@@ -142,7 +144,7 @@ RDS_CLASSES = MachineClasses(
         Family("x2iedn", (*WITHOUT_12X[1:], "24xlarge", "32xlarge"), 2.282),
     ),
     reserved=0.45,
-    engines=frozendict({"mariadb": 1.0, "mysql": 1.0}),
+    engines=FrozenMapping({"mariadb": 1.0, "mysql": 1.0}),
 )
 
 AURORA_CLASSES = MachineClasses(
@@ -163,7 +165,7 @@ AURORA_CLASSES = MachineClasses(
         Family("x2g", UP_TO_16X, 2.258, 0.349, hardware="x2gd"),
     ),
     reserved=0.53,
-    engines=frozendict({"mysql": 1.0, "postgres": 1.0}),
+    engines=FrozenMapping({"mysql": 1.0, "postgres": 1.0}),
 )
 
 DOCUMENTDB_CLASSES = MachineClasses(
@@ -196,7 +198,7 @@ ELASTICACHE_CLASSES = MachineClasses(
         Family("r8g", UP_TO_16X, 2.04, verified=False),
     ),
     reserved=0.45,
-    engines=frozendict({"valkey": 0.8}),
+    engines=FrozenMapping({"valkey": 0.8}),
     maxmemory=True,
     identifies_product=True,
 )
@@ -210,7 +212,7 @@ MEMORYDB_CLASSES = MachineClasses(
         Family("r7g", UP_TO_16X, 2.88),
     ),
     reserved=0.45,
-    engines=frozendict({"valkey": 0.7}),
+    engines=FrozenMapping({"valkey": 0.7}),
     maxmemory=True,
 )
 
