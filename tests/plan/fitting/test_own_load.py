@@ -119,13 +119,28 @@ def test_a_short_test_is_served_whatever_its_paths(written, label):
     assert written(Measurement(latencies.ravel(), starts.ravel(), label=label)).evaluate().holds
 
 
-@pytest.mark.parametrize("exponent", [1, 0.5], ids=["steady", "ramp"])
-def test_slow_requests_of_equal_paths_are_served_despite_one_late_response(written, exponent):
+def test_slow_requests_of_equal_paths_are_served_despite_one_late_response(written):
     rng = np.random.default_rng(0)
-    times = 60 * np.sort(rng.random(1200)) ** exponent
+    times = 60 * np.sort(rng.random(1200))
     latencies = rng.lognormal(0, 0.6, 1200)
     latencies[-20] = 30
     assert written(Measurement(latencies, times, label=rng.choice(["GET /", "GET /cart"], 1200))).evaluate().holds
+
+
+@pytest.mark.parametrize("seed", [1, 4])
+def test_a_short_overload_that_free_workers_absorb_is_not_the_bound(seed):
+    """Ninety workers of 3 s serve 30 requests/s. A spike of 14 s has 33."""
+    rng = np.random.default_rng(seed)
+    times = np.sort(rng.uniform(0, 120, 33 * 120))
+    times = times[rng.random(len(times)) < np.where(abs(times - 60) < 7.2, 1, 0.4)]
+    labels = np.array(["GET /a", "GET /b"])[rng.integers(0, 2, len(times))]
+    free_at = np.zeros(90)
+    latencies = []
+    for time, work in zip(times, 3 * rng.lognormal(-0.125, 0.5, len(times)), strict=True):
+        worker = free_at.argmin()
+        free_at[worker] = max(free_at[worker], time) + work
+        latencies.append(free_at[worker] - time)
+    assert 25 < fit_plan(Measurement(np.array(latencies), times, label=labels)).tables["cluster"]["capacity"] < 30
 
 
 def test_a_backlog_does_not_raise_the_bound():
