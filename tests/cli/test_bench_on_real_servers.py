@@ -17,6 +17,7 @@ from lab.capacity.observations import pinned
 from lab.harness.servers import Servers, find, free_ports, missing
 from lab.harness.single_servers import start_postgresql, start_redis
 
+from scalemodel._values.quantity import quantity
 from scalemodel.cli import main
 from scalemodel.measured import bench
 from scalemodel.measured.benchmark import bursts, postgresql_server, redis_server
@@ -24,7 +25,6 @@ from scalemodel.measured.benchmark.address import parse_address
 from scalemodel.measured.benchmark.process_time import family_cpu_seconds, read_local
 from scalemodel.measured.benchmark.server import Deadline, Load
 from scalemodel.plan import read_plan
-from scalemodel.plan.quantity import quantity
 
 PASSWORD = "s3/cr@t-word"
 ENCODED = quote(PASSWORD, safe="")

@@ -4,11 +4,11 @@ import mutated
 import pytest
 from click.testing import CliRunner
 
+from scalemodel._values.amount import Amount
 from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.design.design import Design
-from scalemodel.plan.file.tables.values import Amount
 from scalemodel.workload import Uniform
 
 OVERLOADED = "[workload]\nrate = 1000\n[cluster]\ncapacity = 100\nnodes = 3\n"

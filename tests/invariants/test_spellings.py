@@ -11,6 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 from scalemodel._io.toml import toml
+from scalemodel._values.amount import Bandwidth, BytePrice, Throughput, WholeNumber
 from scalemodel.cli import main
 from scalemodel.cli.plan_values import value_to_set
 from scalemodel.errors import InputError
@@ -20,7 +21,6 @@ from scalemodel.plan.file.inputs.differences import differences, inputs_of
 from scalemodel.plan.file.inputs.editing import edited, has_value
 from scalemodel.plan.file.tables.cluster_tables import PlanTables
 from scalemodel.plan.file.tables.system_tables import SystemTables
-from scalemodel.plan.file.tables.values import Bandwidth, BytePrice, Throughput, WholeNumber
 from scalemodel.plan.search.comparison.varied_values import parsed_value
 
 KINDS = {

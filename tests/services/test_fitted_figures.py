@@ -5,9 +5,9 @@ from collections import Counter
 import numpy as np
 import pytest
 
+from scalemodel._values.quantity import quantity
 from scalemodel.measured.call_graph import CallGraph, Visit
 from scalemodel.plan.fitting.system import FittedSystem, _endpoint_medians
-from scalemodel.plan.quantity import quantity
 
 
 def visits(component, milliseconds, steps=(), operation="GET /"):

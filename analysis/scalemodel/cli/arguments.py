@@ -10,7 +10,7 @@ import click
 from ..errors import InputError
 from .base import refuse
 lazy from .._io.files import MAX_TOML_BYTES, check_writable, too_large
-lazy from ..plan.quantity import quantity
+lazy from .._values.quantity import quantity
 
 
 def option_value(text: str) -> tuple[str, Any]:

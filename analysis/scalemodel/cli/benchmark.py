@@ -11,9 +11,9 @@ from .arguments import WHOLE, plot_option
 from .base import command
 from .output import echo, save
 from .plan_values import load_plan, set_option
+lazy from .._values.quantity import quantity
 lazy from ..measured.benchmark.run import bench as measure
 lazy from ..plan.file.descriptions.plan_type import cluster_plan
-lazy from ..plan.file.tables.amounts import quantity
 
 
 @command()

@@ -9,11 +9,11 @@ from ..errors import InputError
 from .arguments import as_json_flag
 from .base import command
 from .output import echo
+lazy from .._values.amount import KEY_PLACEHOLDER
 lazy from ..display import text_of
 lazy from ..plan.cluster_model.design.machine_choice import objection_to
 lazy from ..plan.file.tables.amounts import KEY_AMOUNTS
 lazy from ..plan.file.tables.names import system_name
-lazy from ..plan.file.tables.values import KEY_PLACEHOLDER
 lazy from ..plan.machines.catalogue import MachineType, Pricing
 lazy from ..plan.machines.managed_machines import matching_machines, system_machines, with_engine
 lazy from ..units import GB, GiB

@@ -4,8 +4,8 @@ import inspect
 import re
 from typing import Any, NamedTuple
 
+from .._values.amount import Amount
 from ..display import format_share, format_time
-from .file.tables.amounts import Amount
 from .plan import Plan
 from .questions import Question
 

@@ -1,22 +1,13 @@
-"""The forms in which names are compared, so that it does not matter how people write them."""
+"""The forms in which the names of stores are compared, so that it does not matter how people write them."""
 
 import re
-import unicodedata
 from functools import lru_cache
+
+from .._values.words import folded, squashed
 
 MAX_NAME_LENGTH = 100
 
 _VENDORS = re.compile(r"\b(apache|amazon|aws|google|cloud|gcp|microsoft|azure|for|the|v?\d[\d.x]*)\b")
-
-
-def folded(text: str) -> str:
-    """Return a text in lower case, with the plain form of each character."""
-    return unicodedata.normalize("NFKC", text).casefold()
-
-
-def squashed(text: str) -> str:
-    """Normalise a name for comparison: lower case, without spaces and punctuation."""
-    return re.sub(r"[\s_()\-.,]+", "", folded(text))
 
 
 @lru_cache(maxsize=256)

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from .._values.words import squashed
 from .connection_limits import DefaultLimit
 from .exporter import Exporter
 from .log_segments import Segments
@@ -14,7 +15,6 @@ from .quotas import Quota
 from .resources import CPU_UNCERTAINTY
 from .rules import Rule
 from .service_terms import NO_TERMS, ServiceTerms
-from .spelling import squashed
 
 
 @dataclass(frozen=True)

@@ -10,11 +10,11 @@ from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from scalemodel._io.files import HeldData
+from scalemodel._values.amount import Amount, Bandwidth, BytePrice, Throughput, YearlyGrowth
 from scalemodel.display import format_time
 from scalemodel.plan.file.tables.components import CallTable
 from scalemodel.plan.file.tables.latency import DistributionTable
 from scalemodel.plan.file.tables.timeline import DateOrHorizon
-from scalemodel.plan.file.tables.values import Amount, Bandwidth, BytePrice, Throughput, YearlyGrowth
 
 UNITS = {
     "seconds": "time",

@@ -2,13 +2,13 @@
 
 import math
 
+from scalemodel._values.quantity import quantity
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.design.machine_families import family_of
 from scalemodel.plan.file.descriptions.system_defaults import STORE_TABLES
 from scalemodel.plan.file.inputs.stated_load import requests_per_stated_request
 from scalemodel.plan.machines.managed_machines import system_machines
-from scalemodel.plan.quantity import quantity
 from scalemodel.units import GB, years
 
 STORE = "db"

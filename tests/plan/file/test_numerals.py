@@ -7,7 +7,7 @@ import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
-from scalemodel.plan.quantity import quantity, readings
+from scalemodel._values.quantity import quantity, readings
 
 STYLES = [
     (",", "."),

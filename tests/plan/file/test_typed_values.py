@@ -10,11 +10,11 @@ from inline_snapshot import snapshot
 from verdicts import note_texts
 from wording import says
 
+from scalemodel._values.quantity import quantity
 from scalemodel.cli import balance, main
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.file.tables.amounts import argument
 from scalemodel.plan.file.tables.names import store_name
-from scalemodel.plan.quantity import quantity
 from scalemodel.stores import STORES
 from scalemodel.units import days, years
 

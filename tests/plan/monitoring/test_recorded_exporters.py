@@ -17,11 +17,11 @@ from recorded_series import CLUSTERS, Recording, growing_redis
 from set_ups import ODD_TEXT, record_set_ups
 from wording import says
 
+from scalemodel._values.quantity import quantity
 from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.measured import PrometheusServer
 from scalemodel.plan import Metrics, Plan, export, observe, read_plan
-from scalemodel.plan.quantity import quantity
 from scalemodel.stores.resources import NETWORK_EFFICIENCY
 
 JOBS = [cluster.__name__ for cluster in CLUSTERS]

@@ -18,8 +18,8 @@ from ..._tables.column_units import parse_cells
 from ..._tables.layout import is_empty
 from ..._tables.rows import TOTAL, is_remark
 from ..._tables.text import read_whole
+from ..._values.quantity import readings, split
 from ...errors import InputError, malformed_as
-from ..quantity import readings, split
 from .months import is_time, parse_times
 from .replies import UNKNOWN_JSON_MESSAGE, series_of_reply
 from .series import NO_SAMPLES, Samples, Series

@@ -21,9 +21,9 @@ from ..._io.pipe import refuse_pipe
 from ..._tables import Table
 from ..._tables.numbers import SIGNS, SignEvidence, normalised, plain_number
 from ..._tables.text import read_whole
+from ..._values.quantity import quantity
 from ...errors import InputError, prefixed
 from ...units import GiB, hours, years
-from ..quantity import quantity
 
 BUILT_IN_LIST = Path(__file__).parent / "machines.csv"
 

@@ -8,9 +8,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from ..._base import check as _check
+from ..._values.amount import Amount
+from ..._values.quantity import quantity
 from ...errors import InputError
-from ..file.tables.amounts import BANDWIDTH, Amount
-from ..quantity import quantity
+from ..file.tables.amounts import BANDWIDTH
 from .answer.result import Result
 
 

@@ -12,12 +12,12 @@ from ...._planner.headroom import LoadLimit
 from ...._planner.interface import CapacityModel, Change
 from ...._planner.moves import REVERSIBLE_MOVES
 from ...._planner.situations import Situation
+from ...._values.quantity import quantity
 from ....display import format_bytes
 from ...cluster_model.moves.changes import LOCAL_DISK_TRADEOFF
 from ...cluster_model.moves.moves import volume_text
 from ...cluster_model.state.bill import ASSUMED_PRICE, STATED_PRICE, Bill, BilledModel
 from ...cluster_model.wording.bill_wording import unpriced_text, with_caveats
-from ...quantity import quantity
 from ...wording.shape import Detail, paragraph
 from ...wording.text import joined, listed, money, per_year
 from ...wording.tradeoffs import tradeoffs

@@ -10,9 +10,9 @@ from pydantic import create_model
 
 from ...._base import check as _check
 from ...._io.toml import toml
+from ...._values.words import squashed
 from ....errors import InputError, prefixed
 from ....stores.any_store import CONTENTION_KEY
-from ....stores.spelling import squashed
 from ....stores.systems import listed_rules
 from ....units import GB
 from ...wording.text import listed

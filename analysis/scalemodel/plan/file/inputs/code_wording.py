@@ -7,9 +7,9 @@ from typing import Any
 from ...._base.mapping import without_none
 from ...._base.terminal import wrap
 from ...._io.toml import context_lines
+from ...._values.quantity import quantity
 from ....display import format_bytes, format_time
 from ...infrastructure.settings import Setting
-from ...quantity import quantity
 from ...wording.text import listed
 from .code_links import QUANTITY_KINDS, CodeLink, LinkedKey
 from .differences import flattened, plain_text

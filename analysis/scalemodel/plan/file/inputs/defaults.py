@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 
 from ...._base.check import positive
 from ...._io.toml import toml
+from ...._values.quantity import quantity
 from ....display import format_bytes
 from ....errors import InputError
 from ....stores import STORES, Rule, Store, store_of
@@ -17,7 +18,6 @@ from ...cluster_model.design.design import Design
 from ...cluster_model.design.node import Node
 from ...machines.managed_machines import system_machine
 from ...machines.price_list import VOLUME_PRICE, Machine, machines
-from ...quantity import quantity
 from ...wording.note import Note, assumed
 from ...wording.text import per_year
 from ..tables.round_trips import SOURCE, default_round_trips

@@ -3,10 +3,10 @@
 from collections.abc import Mapping
 from typing import Any
 
+from ...._values.words import squashed
 from ....replication import LEVELS
 from ....stores import Store
 from ....stores.placing import IN_SYNC
-from ....stores.spelling import squashed
 
 COMMON_LEVELS = {"majority": "QUORUM"} | {squashed(level): level for level in (*LEVELS, IN_SYNC)}
 

@@ -9,10 +9,11 @@ from typing import Any
 
 import numpy as np
 
+from ...._values.amount import MIN_PLAIN_THROUGHPUT, Amount, Bandwidth, YearlyGrowth
 from ....capacity.growth import IMPLAUSIBLE_GROWTH
 from ....errors import InputError
 from ..tables.amounts import Unavailability
-from ..tables.values import MIN_PLAIN_THROUGHPUT, Amount, Bandwidth, StrictTable, YearlyGrowth
+from ..tables.values import StrictTable
 from .normalise import QUANTILES, amounts_at, as_in_a_file, model_of
 
 SHORT_NUMBERS = (1e-6, 1e6)

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from ...._values.quantity import quantity
 from ....display import format_count
 from ....errors import InputError
 from ....stores import store_of
@@ -13,7 +14,6 @@ from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES, SizeRole
 from ...cluster_model.state.resources import bytes_per_object
-from ...quantity import quantity
 from ...wording.note import Note, as_notes, assumed
 from ...wording.text import counted
 from ..tables.cluster_tables import PlanTables

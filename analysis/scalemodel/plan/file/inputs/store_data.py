@@ -4,6 +4,7 @@ from collections.abc import Callable, Container, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
+from ...._values.amount import KEY_PLACEHOLDER, Throughput
 from ....display import format_bytes
 from ....errors import InputError
 from ....services.components import System
@@ -13,7 +14,6 @@ from ....stores.queues import Brokers
 from ....workload import Workload
 from ...system_model.store_component import StoreRules, loads_of, with_workload
 from ...wording.note import Note, as_notes
-from ..tables.values import KEY_PLACEHOLDER, Throughput
 from .data_size import MAX_SIZE_RATIO
 from .misread_values import misreading_notes
 from .stated_load import assumed_retention

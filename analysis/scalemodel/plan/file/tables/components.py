@@ -8,6 +8,7 @@ from typing import Annotated, Any, Literal
 from pydantic import Field
 
 from ...._base import check as _check
+from ...._values.amount import Amount
 from ....capacity.lag_scaling import LagScaler
 from ....errors import InputError
 from ....services.components import BreakerName, BudgetName, Call, Kind, Part, ServerConnections, Steps, Targets
@@ -20,7 +21,7 @@ from .limits import MAX_STATED_NODES
 from .names import store_name, system_name
 from .observed import ObservedCacheTable, ObservedCpuTable
 from .trace import TracedHitsTable
-from .values import Amount, CodeTable, Count, Down, Share, StrictTable, Whole, Within
+from .values import CodeTable, Count, Down, Share, StrictTable, Whole, Within
 
 Rate = Annotated[float, Amount("rate", above=True)]
 

@@ -5,10 +5,11 @@ from typing import Annotated
 from pydantic import AfterValidator
 
 from ...._base import check as _check
+from ...._values.amount import KEY_PLACEHOLDER
 from ....errors import InputError
 from ....stores.connection_limits import Pools
 from ...cluster_model.design.connections import MAX_CONNECTIONS, Connections
-from .values import KEY_PLACEHOLDER, StrictTable, Whole
+from .values import StrictTable, Whole
 
 ConnectionCount = Annotated[
     Whole, AfterValidator(lambda count: _check.whole(count, KEY_PLACEHOLDER, 1, MAX_CONNECTIONS))

@@ -9,9 +9,10 @@ from pydantic_core import ErrorDetails
 
 from ...._base import check as _check
 from ...._base.check import nearest
+from ...._values.amount import KEY_PLACEHOLDER
 from ....errors import InputError
 from .names import KEY_ALIASES
-from .values import KEY_PLACEHOLDER, key_of
+from .values import key_of
 
 SYNONYMS = {
     "ram": "memory",

@@ -12,13 +12,14 @@ from .... import latency
 from ...._base import check as _check
 from ...._base.check import nearest
 from ...._io.files import HeldData
+from ...._values.amount import as_decimal
+from ...._values.quantity import quantity
 from ....errors import InputError
 from ....latency.data import Interpolated
 from ....services.components import check_finite_mean
 from ...cluster_model.design.design import Latencies
-from ...quantity import quantity
 from .errors import unknown_key_message
-from .values import Count, StrictTable, TextOrData, Within, as_decimal
+from .values import Count, StrictTable, TextOrData, Within
 
 MAX_CONTENTION = 20.0
 """With this contention, latency doubles at 5% utilisation. A higher value is probably a percentage."""

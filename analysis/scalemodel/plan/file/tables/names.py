@@ -1,11 +1,12 @@
 """Aliases and spelling variants of store names, keys and keywords in a plan."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ...._values.words import folded, squashed
 from ....stores import find_store
 from ....stores.borrowed_rules import PRODUCTS_WITHOUT_RULES
-from ....stores.spelling import MAX_NAME_LENGTH, folded, squashed
+from ....stores.spelling import MAX_NAME_LENGTH
 
 KEY_ALIASES: Mapping[str, Mapping[str, str]] = {
     "workload": {
@@ -34,8 +35,6 @@ KEY_ALIASES: Mapping[str, Mapping[str, str]] = {
 
 TABLE_ALIASES: Mapping[str, str] = {"promises": "targets"}
 """The documented name of a table for each of its other names."""
-
-_WORD_ALIASES = {"az": "zone", "availabilityzone": "zone"}
 
 
 def canonical_key(key: str) -> str:
@@ -75,19 +74,6 @@ def canonical_path(path: Sequence[str]) -> list[str]:
         case ["placement" | "clients" as table, name] if name != "rf":
             return [table, KEY_ALIASES[table].get(name, name)]
     return list(path)
-
-
-def word(text: str, options: Iterable[str]) -> str:
-    """Return the option that a text names, however it is spelled; any other text as it is.
-
-    Examples
-    --------
-    >>> word("Local Quorum", ["LOCAL_ONE", "LOCAL_QUORUM"]), word(" LRU", ["lru"]), word("MRU", ["lru"])
-    ('LOCAL_QUORUM', 'lru', 'MRU')
-    """
-    option_by_spelling = {squashed(option): option for option in options if squashed(option)}  # not a sign
-    spelling = squashed(text)
-    return option_by_spelling.get(spelling, option_by_spelling.get(_WORD_ALIASES.get(spelling, ""), text))
 
 
 def store_name(text: str) -> str:

@@ -6,9 +6,10 @@ from typing import Annotated, Any
 from pydantic import ConfigDict
 
 from ...._base import check as _check
+from ...._base.unit_names import Kind
+from ...._values.amount import KEY_PLACEHOLDER, Amount, Bandwidth
 from ....errors import InputError
-from ...quantity import Kind
-from .values import KEY_PLACEHOLDER, Amount, Bandwidth, Cores, Positive, StrictTable, Whole
+from .values import Cores, Positive, StrictTable, Whole
 
 NOT_SET = "not set"
 """The value of a context key that the plan sets now, and did not set when it was observed."""

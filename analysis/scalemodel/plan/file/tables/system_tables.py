@@ -6,6 +6,7 @@ from typing import Annotated, Any, Literal, get_args
 
 from pydantic import AfterValidator, ConfigDict, Discriminator, Field, Tag
 
+from ...._values.amount import KEY_PLACEHOLDER
 from ....errors import InputError
 from ....failures import USUAL_OVERDISPERSION, USUAL_ZONE
 from ....services.components import Level, Part, Regions, Request, System
@@ -29,7 +30,7 @@ from .round_trips import default_round_trips
 from .system_connections import with_connections
 from .timeline import DataHistoryTable, Date, GrowthTable, HistoryTable, Months, Timeline
 from .tolerated import Tolerated
-from .values import KEY_PLACEHOLDER, Count, Down, Growth, Price, Share, StrictTable, TextOrData, Times, Whole, Within
+from .values import Count, Down, Growth, Price, Share, StrictTable, TextOrData, Times, Whole, Within
 from .vendor_queues import VendorQueueTable
 
 SERVICE_NODE_DOWN = 1e-3

@@ -6,7 +6,7 @@ from pydantic import BeforeValidator, StringConstraints
 
 from ...._base.failure_words import COUNTED_FAILURES, failure_words
 from ...._planner.situations import Level
-from .values import KEY_PLACEHOLDER
+from ...._values.amount import KEY_PLACEHOLDER
 
 
 def _failures(value: Any) -> Any:

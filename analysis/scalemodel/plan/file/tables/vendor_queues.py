@@ -8,6 +8,8 @@ from typing import Annotated, Any, Literal
 from pydantic import Field
 
 from ...._base import check as _check
+from ...._values.amount import Amount, Bandwidth
+from ...._values.words import squashed, word
 from ....errors import InputError, prefixed
 from ....latency import Latency, Uniform, from_percentiles
 from ....services.components import Part
@@ -17,7 +19,6 @@ from ....stores.kafka import Kafka
 from ....stores.placing import default_min_in_sync
 from ....stores.queues import Brokers, VendorQueue
 from ....stores.resources import NETWORK_EFFICIENCY
-from ....stores.spelling import squashed
 from ....stores.systems import terms_of, traffic_rule
 from ...cluster_model.design.node import Node
 from ...machines.managed_machines import component_system, system_machine
@@ -27,8 +28,8 @@ from .amounts import YearlyPrice
 from .cluster import TrafficPrices
 from .components import CallEntry, CallersTable, Rate, call_of
 from .latency import DistributionTable, service_time_of
-from .names import store_name, word
-from .values import Amount, Bandwidth, Bytes, CodeTable, Cores, Down, Whole, Within
+from .names import store_name
+from .values import Bytes, CodeTable, Cores, Down, Whole, Within
 
 _VENDOR_NAMES = {squashed(queue.title): name for name, queue in QUEUES.items()}
 

@@ -8,26 +8,14 @@ from pydantic import BeforeValidator, Discriminator, Field, PrivateAttr, Tag
 
 from .... import workload as w
 from ...._base import check as _check
+from ...._values.amount import KEY_PLACEHOLDER, Amount, Throughput
 from ....errors import InputError
 from ....units import years
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES, GuessedSize, SizeRole
 from .events import EventTables, timed_events
 from .timeline import DataHistoryTable, Date, GrowthTable, HistoryTable, Timeline
 from .trace import TraceKey, read_trace, traced_popularity
-from .values import (
-    KEY_PLACEHOLDER,
-    Amount,
-    Bytes,
-    Count,
-    Growth,
-    Positive,
-    Share,
-    StrictTable,
-    TextOrData,
-    Throughput,
-    Times,
-    Whole,
-)
+from .values import Bytes, Count, Growth, Positive, Share, StrictTable, TextOrData, Times, Whole
 
 Retention = Annotated[float, Amount("seconds", above=True, plain=(3600, math.inf), units=("days", "s"))]
 

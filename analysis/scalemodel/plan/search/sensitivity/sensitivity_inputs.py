@@ -7,6 +7,8 @@ from dataclasses import replace
 from heapq import nlargest
 from typing import Any, NamedTuple
 
+from ...._base.unit_names import Kind
+from ...._values.quantity import quantity
 from ....services.components import Part, Request, System
 from ....services.queue_rules import QueueRules
 from ....stores.any_store import CONTENTION_KEY
@@ -21,7 +23,6 @@ from ...file.descriptions.system_description import SystemDescription
 from ...file.inputs.editing import BaseDescription, number_of
 from ...file.tables.latency import MAX_CONTENTION, latency_table_of
 from ...forecasting.outlook import at_horizon
-from ...quantity import Kind, quantity
 from ...system_model.measurements import AVAILABILITY, TIMES
 from ...system_model.sizes import file_key, store_key
 from ...system_model.store_component import StoreRules
