@@ -9,7 +9,7 @@ lazy from matplotlib.axes import Axes
 from .._base import check as _check
 from .._base.arrays import Floats
 from ..display import PALETTE, Shown, axes, format_share
-from .placement import Placement
+from .placement import Placement, ignored_levels_clause
 from .ring_failures import ownership_after_failures
 from .sampled_failures import sampled_ownership_after_failures
 
@@ -28,12 +28,15 @@ class DiskUse(Shown):
         Bytes on each node after re-replication, with one row per failed node. Its own entry in that row is 0.
     disk : float
         Disk capacity of one node, in bytes.
+    ignored_levels : tuple of str
+        The levels of the topology, such as ``"zone"``, that the replicas ignore because no `spread` is set.
     """
 
     nodes: tuple[str, ...]
     held: Floats
     after: Floats
     disk: float
+    ignored_levels: tuple[str, ...] = ()
 
     @property
     def fullest(self) -> float:
@@ -71,6 +74,7 @@ class DiskUse(Shown):
         return (
             f"Highest disk usage: {format_share(round(self.fullest, 2))} now, "
             f"{format_share(round(self.fullest_after, 2))} after node {self.worst_failure} fails"
+            f"{ignored_levels_clause(self.ignored_levels)}"
         )
 
     def to_frame(self) -> pd.DataFrame:
@@ -153,6 +157,7 @@ def disk_use(
     data = _check.positive(data, "data", " of bytes")
     disk = _check.positive(disk, "disk", " of bytes")
     nodes = placement.nodes
+    ignored_levels = placement._ignored_levels(replicas, spread)
     spread = placement._measured_spread(spread)
     after = ownership_after_failures(placement, replicas, spread)
     if after is None:
@@ -164,4 +169,4 @@ def disk_use(
     after *= data
     after *= replicas
     shares = placement.ownership(replicas, spread)
-    return DiskUse(nodes=nodes, held=shares * data * replicas, after=after, disk=disk)
+    return DiskUse(nodes=nodes, held=shares * data * replicas, after=after, disk=disk, ignored_levels=ignored_levels)

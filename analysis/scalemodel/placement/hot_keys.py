@@ -18,7 +18,7 @@ from ..workload.model import as_workload, popularity_of
 from ..workload.popularity import PopularityLike
 from .evenness import MAX_HEAD_KEYS
 from .occupancy import expected_fullest, first_satisfying
-from .placement import Placement, Positions
+from .placement import Placement, Positions, ignored_levels_clause
 
 NORMAL_LIMIT_BALLS = 10_000
 """Balls per bin above which the fullest bin is computed by the normal limit (relative error: a few in 100,000)."""
@@ -48,12 +48,15 @@ class HotKeyRelief(Shown):
         One row per mitigation: its name ("none", "cache in front", "more copies" or "split
         by suffix"), the number of hot keys it covers, the replicas or parts per key, the node requests per client
         request, and the busiest node's load divided by the mean load without mitigation.
+    ignored_levels : tuple of str
+        The levels of the topology, such as ``"zone"``, that the replicas ignore because no `spread` is set.
     """
 
     placement: str
     hottest: float
     least: float
     remedies: tuple[tuple[str, int, int, float, float], ...]
+    ignored_levels: tuple[str, ...] = ()
 
     @property
     def title(self) -> str:
@@ -64,7 +67,7 @@ class HotKeyRelief(Shown):
             f"{self.placement}: the hottest key receives {format_share(self.hottest)} of requests, and the "
             f"peak-to-mean load is {baseline_row[-1]:.2f}. Best mitigation: "
             f"{_REMEDY_LABELS[best_row[0]].format(best_row[2])} for the {best_row[1]:,} hottest keys (peak-to-mean "
-            f"{best_row[-1]:.2f})"
+            f"{best_row[-1]:.2f}){ignored_levels_clause(self.ignored_levels)}"
         )
 
     def to_frame(self) -> pd.DataFrame:
@@ -201,7 +204,13 @@ def hot_key_relief(
     hottest = float(popularity.pmf(0))
     shared_node_load = float(popularity.pmf(n - 1) + popularity.pmf(n)) if popularity.n > n else 0.0
     lower_bound = max(1.0, max(hottest, shared_node_load) / float(fair_shares.max()))
-    return HotKeyRelief(placement=placement.description, hottest=hottest, least=lower_bound, remedies=tuple(rows))
+    return HotKeyRelief(
+        placement=placement.description,
+        hottest=hottest,
+        least=lower_bound,
+        remedies=tuple(rows),
+        ignored_levels=placement._ignored_levels(max(copies, default=1), None),
+    )
 
 
 def cache_entries_for_peak(placement: Placement, workload: Workload | PopularityLike, peak: float) -> int:
