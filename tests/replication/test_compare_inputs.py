@@ -105,10 +105,10 @@ def test_levels_are_plain_values_of_one_type():
 @pytest.mark.parametrize(
     ("options", "message"),
     [
-        ({"round_trips": 80}, 'write "80 ms", or "80 s"'),
+        ({"round_trips": 80}, 'write "80 ms" or "80 s"'),
         ({"round_trips": {("us", "eu"): 80}}, "from 'us' to 'eu' is 80 without a unit"),
         ({"round_trips": MATRIX}, r"210 without a unit: for milliseconds, pass frame \* sm.units.ms; for seconds"),
-        ({"targets": {"write_p99": 20}}, 'write_p99 is 20 without a unit: write "20 ms", or "20 s"'),
+        ({"targets": {"write_p99": 20}}, 'write_p99 is 20 without a unit: write "20 ms" or "20 s"'),
         ({"latency": {"p50": 1, "p99": 8}}, "p50 of read_latency is 1 without a unit"),
         ({"latency": {"p50": 0.7, "p99": 5.2}}, "p99 of read_latency is 5.2 without a unit"),
         ({"latency": {"p50": 0.005, "p99": 8}}, "p99 of read_latency is 8 without a unit"),
@@ -129,7 +129,7 @@ def test_levels_are_plain_values_of_one_type():
         ({"replicas": 16}, "from 1 to 15"),
         ({"targets": {"p99": "20 ms"}}, "set 'read_p99', 'write_p99' or both"),
         ({"targets": {"cost": 1000}}, "use a plan's compare"),
-        ({"targets": {"availability": 99.99}}, "did you mean 0.9999"),
+        ({"targets": {"availability": 99.99}}, 'did you mean "99.99%"'),
         ({"targets": {"availability": 1e-4}}, "requests are served"),
         ({"targets": {"tolerate": "rack"}}, '"node", "zone" or "region"'),
         ({"spread": "racks"}, "'ring' or 'even'"),

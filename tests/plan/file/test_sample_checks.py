@@ -192,10 +192,15 @@ def test_few_samples_give_a_reading_and_a_chart(rows):
     plt.close("all")
 
 
-@pytest.mark.parametrize("disk", [0.93, 93, "0.93", CPU, 100 * CPU], ids=["share", "percent", "text", "Series", "x100"])
+@pytest.mark.parametrize("disk", [0.93, 93, CPU, 100 * CPU], ids=["share", "percent", "Series", "x100"])
 def test_a_disk_that_can_only_be_a_share_is_refused(disk):
     with pytest.raises(InputError, match=r"observed\.disk .* looks like a share"):
         cluster(disk=disk)
+
+
+def test_a_disk_in_text_needs_its_unit_as_in_a_file():
+    with pytest.raises(InputError, match=r"observed\.disk is 0\.93 without a unit"):
+        cluster(disk="0.93")
 
 
 @pytest.mark.slow(after=1)

@@ -241,7 +241,7 @@ def test_a_float_in_python_is_in_seconds():
         workload={"rate": 1},
         cluster={"nodes": 3, "capacity": 9},
         latency={"read": {"p50": 0.8, "p99": 9.0}},
-        targets={"read_p99": 20.0, "write_p99": "20"},
+        targets={"read_p99": 20.0, "write_p99": "20 s"},
     )
     assert (found.targets.read_p99, found.targets.write_p99) == (20, 20)
     assert float(found.design.latency.read.quantile(0.99)) == pytest.approx(9)

@@ -2,12 +2,15 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import combinations
-from numbers import Integral, Real
+from numbers import Real
 from typing import Any
 
 lazy import pandas as pd
 
 from ..._base import check as _check
+from ..._values.arguments import read_amount
+from ..._values.targets import REPLICA_LATENCY, SHORT_TIME
+from ..._values.words import word
 from ...errors import InputError, InputTypeError
 from ...latency import Constant, Latency
 from ...latency.data import MAX_PLAIN_SECONDS, latency_of
@@ -15,9 +18,6 @@ from ...topology import RoundTrips
 from ..cassandra import LEVELS, checked_level
 from .layouts import LevelPair
 lazy from ..._tables.column_units import LATENCY_UNITS, split_unit
-
-MAX_BARE_SECONDS = 1.0
-"""From this value on, a number without a unit may be milliseconds."""
 
 MAX_REPLICAS = 15
 MAX_REGIONS = 8
@@ -27,31 +27,20 @@ USUAL_REGION_COUNTS = (1, 2, 3)
 """The numbers of regions that are compared if one round trip stands for all."""
 
 
-def short_time(value: Any, name: str, *, floats_are_seconds: bool = False) -> float:
-    """Return a latency in seconds, and refuse a number that could be milliseconds.
-
-    A limit such as ``1500 * ms`` is a float in seconds, as in a plan. A measured 65.3 is a float too, but is not.
-
-    Examples
-    --------
-    >>> short_time("80 ms", "the round trip"), short_time(0.08, "the round trip")
-    (0.08, 0.08)
-    """
-    seconds = _check.duration(value, name)
-    is_bare = isinstance(value, Integral if floats_are_seconds else Real) and _check.in_seconds(value) is value
-    if is_bare and seconds >= MAX_BARE_SECONDS:
-        raise InputError(f'{name} is {seconds:g} without a unit: write "{seconds:g} ms", or "{seconds:g} s"')
-    return seconds
-
-
 def replica_latency(value: Any, name: str) -> Latency:
     """Return the distribution of samples, percentiles or one duration."""
     if isinstance(value, Mapping):
         are_seconds = any(isinstance(time, float) and 0 < time < MAX_PLAIN_SECONDS for time in value.values())
-        for percentile, time in value.items():
-            short_time(time, f"{percentile} of {name}", floats_are_seconds=are_seconds)
+        seconds = {
+            percentile: _replica_seconds(time, f"{percentile} of {name}", floats_are_seconds=are_seconds)
+            for percentile, time in value.items()
+        }
+        value = {
+            percentile: f"{seconds[percentile]:.15f} s" if isinstance(time, str) else time
+            for percentile, time in value.items()
+        }
     elif isinstance(value, str) or isinstance(_check.in_seconds(value), Real):
-        return Constant(short_time(value, name))
+        return Constant(_replica_seconds(value, name, floats_are_seconds=False))
     elif _check.is_frame(value):
         raise InputTypeError(
             f"{name} must be one column, such as frame[{next(iter(value), 'read_ms')!r}] (got a frame)"
@@ -59,6 +48,11 @@ def replica_latency(value: Any, name: str) -> Latency:
     elif isinstance(value, list | tuple):
         value = pd.Series([_check.in_seconds(time) for time in value])
     return latency_of(value, name)
+
+
+def _replica_seconds(time: Any, name: str, *, floats_are_seconds: bool) -> float:
+    amount = REPLICA_LATENCY if isinstance(time, str) else SHORT_TIME
+    return float(read_amount(time, amount, name, floats_are_seconds=floats_are_seconds))
 
 
 def several(value: Any, name: str) -> list[Any]:
@@ -114,9 +108,9 @@ def read_levels(levels: Any) -> list[LevelPair]:
 def _level(level: Any) -> Any:
     if not isinstance(level, str):
         return checked_level(level, "a level")
-    name = "_".join(level.upper().split())
-    if name.isdigit():
-        return checked_level(int(name), "a level")
+    if level.strip().isdigit():
+        return checked_level(int(level), "a level")
+    name = word(level.upper(), LEVELS)
     _check.known(name, LEVELS, f"level {_check.quoted(level)}")
     return name
 
@@ -172,7 +166,7 @@ def _stated_round_trips(value: Any) -> RoundTrips | float | None:
         if isinstance(value, Iterable) and not isinstance(value, str):
             allowed = 'one duration, a mapping such as {("us", "eu"): "80 ms"}, or a frame with the names of regions'
             raise InputTypeError(_check.must_be("round_trips", allowed, value))
-        return short_time(value, "round_trips")
+        return float(read_amount(value, SHORT_TIME, "round_trips", floats_are_seconds=False))
     if all(isinstance(row, Mapping) for row in value.values()):
         value = {(source, target): time for source, row in value.items() for target, time in row.items()}
     for pair in value:
@@ -183,7 +177,9 @@ def _stated_round_trips(value: Any) -> RoundTrips | float | None:
 
 def _in_seconds(pairs: Mapping[Any, Any], *, floats_are_seconds: bool = False) -> dict[tuple[str, str], float]:
     return {
-        (str(a), str(b)): short_time(time, f"the round trip from {a!r} to {b!r}", floats_are_seconds=floats_are_seconds)
+        (str(a), str(b)): read_amount(
+            time, SHORT_TIME, f"the round trip from {a!r} to {b!r}", floats_are_seconds=floats_are_seconds
+        )
         for (a, b), time in pairs.items()
     }
 
@@ -207,7 +203,7 @@ def _pairs_of_frame(frame: pd.DataFrame) -> Mapping[tuple[Any, Any], Any]:
             )
     cells = {(source, target): time for source, row in frame.iterrows() for target, time in row.dropna().items()}
     longest = max((float(time) for time in cells.values() if isinstance(time, Real)), default=0)
-    if longest >= MAX_BARE_SECONDS:
+    if longest >= SHORT_TIME.plain[1]:
         raise InputError(
             f"round_trips has {longest:g} without a unit: for milliseconds, pass frame * sm.units.ms; for seconds, "
             'pass frame.apply(pd.to_timedelta, unit="s")'

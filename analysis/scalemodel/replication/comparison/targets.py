@@ -4,18 +4,21 @@ import math
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass
-from decimal import Decimal, InvalidOperation
 from typing import Any, NamedTuple
 
 from ..._base import check as _check
-from ..._base.failure_words import failure_words
+from ..._values.amount import Amount
+from ..._values.arguments import read_amount
+from ..._values.failure_words import failure_words
+from ..._values.targets import AVAILABILITY, PERCENTILES, SHORT_TIME, STALE_READS
 from ...errors import InputError, InputTypeError
 from ...units import minutes, ms, years
-from .inputs import short_time
 
-PERCENTILES = frozendict(p50=0.5, p90=0.9, p95=0.95, p99=0.99, p999=0.999)
 LATENCY_KEYS = tuple(f"{side}_{name}" for side in ("read", "write") for name in PERCENTILES)
-KEYS = (*LATENCY_KEYS, "availability", "stale_reads", "stale_after", "tolerate")
+AMOUNTS: Mapping[str, Amount] = frozendict(
+    dict.fromkeys(LATENCY_KEYS, SHORT_TIME), availability=AVAILABILITY, stale_reads=STALE_READS, stale_after=SHORT_TIME
+)
+KEYS = (*AMOUNTS, "tolerate")
 KEYS_OF_PLANS = ("utilisation", "disk", "cost", "recovery", "confidence", "lead_time")
 
 USUAL_STALE_AFTER = 0.010
@@ -130,12 +133,12 @@ def read_targets(targets: Any) -> DesignTargets:
         if key in PERCENTILES:
             raise InputError(f"the target {key!r} must name its requests: set 'read_{key}', 'write_{key}' or both")
         _check.known(key, KEYS, f"target {key!r}")
+    amounts = {key: read_amount(stated[key], AMOUNTS[key], f"the target {key}") for key in AMOUNTS if key in stated}
     latencies = {}
     for key in filter(stated.__contains__, LATENCY_KEYS):
         side, name = key.split("_")
-        limit = short_time(stated[key], f"the target {key}", floats_are_seconds=True)
-        latencies[key] = LatencyTarget(side, PERCENTILES[name], limit)
-    availability = _share(stated, "availability", "99.99%")
+        latencies[key] = LatencyTarget(side, PERCENTILES[name], amounts[key])
+    availability = amounts.get("availability")
     if availability is not None and availability < 0.5:
         allowed = 'the share of the time that requests are served, such as "99.99%"'
         raise InputError(_check.must_be("the target availability", allowed, stated["availability"]))
@@ -145,18 +148,7 @@ def read_targets(targets: Any) -> DesignTargets:
     return DesignTargets(
         latencies=latencies,
         availability=availability,
-        stale_reads=_share(stated, "stale_reads", "1%"),
-        stale_after=short_time(stated.get("stale_after", USUAL_STALE_AFTER), "stale_after", floats_are_seconds=True),
+        stale_reads=amounts.get("stale_reads"),
+        stale_after=amounts.get("stale_after", USUAL_STALE_AFTER),
         tolerate=tuple(sorted(lost, key=("region", "zone", "node").index)),
     )
-
-
-def _share(stated: Mapping[str, Any], key: str, example: str) -> float | None:
-    value = stated.get(key)
-    if isinstance(value, str):
-        number = value.strip().removesuffix("%")
-        try:
-            value = float(Decimal(number) / (100 if "%" in value else 1))
-        except InvalidOperation:
-            raise InputError(_check.must_be(f"the target {key}", f'a share such as "{example}"', value)) from None
-    return None if value is None else _check.share(value, f"the target {key}")

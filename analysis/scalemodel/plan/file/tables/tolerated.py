@@ -4,9 +4,9 @@ from typing import Annotated, Any
 
 from pydantic import BeforeValidator, StringConstraints
 
-from ...._base.failure_words import COUNTED_FAILURES, failure_words
 from ...._planner.situations import Level
 from ...._values.amount import KEY_PLACEHOLDER
+from ...._values.failure_words import COUNTED_FAILURES, failure_words
 
 
 def _failures(value: Any) -> Any:

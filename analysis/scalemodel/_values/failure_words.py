@@ -3,9 +3,11 @@
 import re
 from typing import Any
 
+from .._base.check import must_be
 from ..errors import InputError
-from .check import must_be
+from .words import word
 
+LEVELS = ("node", "zone", "region")
 COUNTED_FAILURES = r"^([1-9]|one|two|three) *(node|zone|region)s?$"
 COUNT_WORDS = {"one": 1, "two": 2, "three": 3}
 ALLOWED_TEXT = '"node", "zone" or "region", or several at once such as "2 nodes" or ["zone", "node"]'
@@ -24,8 +26,8 @@ def failure_words(value: Any, name: str) -> tuple[str, ...]:
         if match := re.match(COUNTED_FAILURES, str(item).strip().lower()):
             count = COUNT_WORDS.get(match[1]) or int(match[1])
             levels += [match[2]] * count
-        elif str(item) in ("node", "zone", "region"):
-            levels.append(item)
+        elif (level := word(str(item), LEVELS)) in LEVELS:
+            levels.append(level)
         else:
             raise InputError(must_be(name, ALLOWED_TEXT, item))
     return tuple(levels)
