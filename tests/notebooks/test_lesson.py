@@ -129,7 +129,7 @@ def test_an_error_names_the_parameter(parameters):
 @pytest.mark.parametrize(("reason", "notice_count"), [("", 0), ("your plan has no spare replica", 1)])
 def test_a_notice_is_displayed_only_for_an_example(reason, notice_count, monkeypatch, tmp_path):
     displayed = []
-    monkeypatch.setattr("scalemodel.plan.lesson.display", displayed.append)
+    monkeypatch.setattr("scalemodel.plan.lessons.lesson.display", displayed.append)
     plan = Plan.of(system="cassandra", workload={"rate": 1000}, cluster={"nodes": 6, "capacity": 9000})
     path = tmp_path / "mine.toml"
     plan.to_toml(path)

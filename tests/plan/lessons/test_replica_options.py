@@ -3,7 +3,7 @@
 import pytest
 
 from scalemodel import Plan
-from scalemodel.plan.lesson import replica_options
+from scalemodel.plan.lessons.replica_options import replica_options
 
 REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
 ONE_TO_FIVE = [1, 2, 3, 4, 5]

@@ -8,73 +8,28 @@ from typing import Any, Self, cast
 
 lazy from IPython.display import display
 
-from .._base import check as _check
-from .._io.files import shipped
-from ..display import Answer, Shown, Stated
-from ..errors import InputError, missing_file_as_input_error
-from ..units import minutes
-from .lesson_framing import framing_of
-from .lesson_notices import cluster_text, no_cache_text, overload_text, remedy_text, what_if_text, without_idle_what_if
-from .lesson_numbers import Numbers
-from .parameters import (
-    AMOUNTS,
-    PLAN_NUMBERS,
-    PLAN_PARAMETERS,
-    parameter_text,
-    read_parameters,
-    refuse_bare_median,
-    with_parameters,
-)
-from .plan import Plan, read_plan
-from .questions import question_of
-from .questions.answer.result import Result
-from .wording.text import joined, sentence
-lazy from ..charts import FIGURE_WIDTH, _show_now, table
-lazy from .cache_target import read_log
-lazy from .lesson_drawings import DRAWINGS
-
-FIRST_CELL = "From the first cell"
-OWN_LOG = "From your log"
-OWN_PLAN = "From your plan"
-DEFAULT = "By default"
-EXAMPLE = "From the example"
+from ..._base import check as _check
+from ...display import Answer, Shown, Stated
+from ...errors import missing_file_as_input_error
+from ...units import minutes
+from ..parameters import PLAN_NUMBERS, parameter_text, with_parameters
+from ..plan import Plan
+from ..questions.answer.result import Result
+from ..wording.text import joined, sentence
+from .examples import example_plan
+from .first_cell import read_first_cell
+from .framing import framing_of
+from .framing.base import Setting
+from .notices import cluster_text, no_cache_text, overload_text, remedy_text, what_if_text, without_idle_what_if
+from .numbers import Numbers
+from .origins import EXAMPLE, FIRST_CELL, OWN_LOG, number_and_origin, sources_text
+from .replica_options import replica_options
+lazy from ...charts import FIGURE_WIDTH, _show_now, table
+lazy from .drawings import DRAWINGS
 
 NO_PLAN = "no plan is named"
 DOES_NOT_APPLY = "the question does not apply to your plan"
 WHOLE_SYSTEM = "your plan is a whole system, and this lesson is about one cluster"
-
-
-def file_or_example(path: str, example: str) -> str:
-    """Return the path of a notebook's file, or that of the packaged example if the notebook was copied without it.
-
-    Only the notebook's own example is replaced, and a printed line says so. A file with its name in the working
-    directory takes precedence over the package. Any other path is returned as it is, even if it is missing.
-
-    Parameters
-    ----------
-    path : str
-        The path in the notebook's first cell.
-    example : str
-        The path of the notebook's example, relative to the packaged notebooks.
-
-    Returns
-    -------
-    str
-        The path to read. It is `path`, the example's name in the working directory, or the packaged file.
-
-    Examples
-    --------
-    >>> file_or_example("mine.toml", "orders.toml")
-    'mine.toml'
-    """
-    if str(path) != example or os.path.lexists(example):
-        return path
-    name = Path(example).name
-    if os.path.lexists(name):
-        print(f"Using {name} from this folder.")
-        return name
-    print(f"Using the packaged example, because this folder has no {name}.")
-    return os.path.normpath(shipped("notebooks") / example)
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -157,27 +112,15 @@ class Lesson:
         InputError
             If a parameter or the plan is invalid, or if a file is missing.
         """
-        option_amounts = question_of(question).options if question else {}
-        amounts = {**AMOUNTS, **option_amounts}
-        for name in parameters:
-            _check.known(name, amounts, f"parameter {_check.quoted(name)}")
         for name in uses:
             _check.known(name, PLAN_NUMBERS, f"number {_check.quoted(name)}")
-        refuse_bare_median(parameters.get("p50"))
-        typed = read_parameters(parameters, amounts)
-        options = {name: value for name, value in typed.items() if name in option_amounts}
-        changes = {name: value for name, value in typed.items() if name in PLAN_PARAMETERS and name not in options}
-        if "log" in changes:
-            changes["log"] = read_log(changes["log"])
-        has_sizes = "log" in changes and changes["log"].sizes is not None
-        if has_sizes and "object_bytes" in option_amounts:
-            options["object_bytes"] = max(float(changes["log"].sizes.mean()), 1.0)
+        cell = read_first_cell(plan, overrides, question, parameters)
 
         def ask(changed_plan: Any) -> Result | None:
             with missing_file_as_input_error():
-                return changed_plan._ask(question, **options) if question else None
+                return changed_plan._ask(question, **cell.options) if question else None
 
-        own = None if plan is None else _own_plan(plan, overrides)
+        own = cell.own_plan
         base = own
         own_with_numbers = own
         own_answer = None
@@ -185,49 +128,48 @@ class Lesson:
         if own is not None and not isinstance(own, Plan) and question not in (None, "forecast"):
             reason = WHOLE_SYSTEM
         elif own is not None:
-            taught = own_with_numbers = with_parameters(own, **changes)
+            taught = own_with_numbers = with_parameters(own, **cell.changes)
             answer = own_answer = without_idle_what_if(ask(taught))
             reason = unless(answer) if answer is None or answer.applies else DOES_NOT_APPLY
         borrowed: tuple[str, ...] = ("p50", "p99") if reason and isinstance(own, Plan) and "p50" in parameters else ()
         if reason:
-            base = _example(example)
+            base = example_plan(example)
             if borrowed:  # any store has a latency
                 base = base.replace(**{"latency.read": cast(Plan, own).design.latency.read})
-            if "log" in changes and isinstance(own, Plan) and own.workload.object_size is not None:
+            if "log" in cell.changes and isinstance(own, Plan) and own.workload.object_size is not None:
                 base = base.replace(**{"workload.object_bytes": own.workload.mean_object_size})
                 borrowed += ("object_bytes",)  # the log asks for the reader's objects
-            taught = with_parameters(base, **changes)
+            taught = with_parameters(base, **cell.changes)
             # The replication of the example says nothing about the reader's load test.
-            answer = ask(taught.replace(replicas=1) if options.get("log") else taught)
+            answer = ask(taught.replace(replicas=1) if cell.options.get("log") else taught)
 
-        numbers = dict.fromkeys([*parameters, *uses]) | typed
-        origins = dict.fromkeys(typed, FIRST_CELL)
+        numbers = dict.fromkeys([*parameters, *uses]) | cell.typed
+        origins = dict.fromkeys(cell.typed, FIRST_CELL)
         if origins.pop("outage_log", None):
             origins = dict.fromkeys(("node_down", "zone_down", "overdispersion"), OWN_LOG) | origins
         for name in (name for name in numbers if name in PLAN_NUMBERS and isinstance(taught, Plan)):
-            if name not in options:
+            if name not in cell.options:
                 stating_plan = own if not reason or name in borrowed else None
-                numbers[name], origin = _number(name, taught, base, stating_plan, example)
+                numbers[name], origin = number_and_origin(name, taught, base, stating_plan, example)
                 origins.setdefault(name, origin)
-        if has_sizes:
-            origins.pop("object_bytes", None)  # only the sizes in the log count
-        texts = {name: parameter_text(name, numbers[name], amounts.get(name)) for name in numbers if name in origins}
-        listed_numbers = {name: (origins[name], text) for name, text in texts.items()}
-        numbers |= options  # such as the mean size of the objects in a log
-        if "log" in changes:
-            numbers["log"] = changes["log"]  # so that no cell reads the file again
-        has_typed_numbers = bool(changes) or "log" in typed  # the log of a load test is an option of its question
+        listed_numbers = {
+            name: (origins[name], parameter_text(name, value, cell.amounts.get(name)))
+            for name, value in numbers.items()
+            if name in origins and name not in cell.unlisted
+        }
+        numbers |= cell.options | cell.numbers
+        has_typed_numbers = bool(cell.changes) or "log" in cell.typed  # the log of a load test is an option
         subject = _subject(answer, is_example=bool(reason), has_typed_numbers=has_typed_numbers)
         return cls(
             plan=taught,
             answer=answer,
             reason=reason,
             numbers=Numbers(numbers, taught, subject, is_example=bool(reason)),
-            sources=_sources_text(listed_numbers),
+            sources=sources_text(listed_numbers),
             own_plan=own,
             _own_answer=own_answer,
             _has_typed_numbers=has_typed_numbers,
-            _has_log="log" in typed,
+            _has_log="log" in cell.typed,
             _path="" if plan is None else str(plan),
             _own_with_numbers=own_with_numbers,
             _origins=listed_numbers,
@@ -251,7 +193,7 @@ class Lesson:
         result : VnodeTarget, CacheTarget or a part of `answer`
             A result for the `numbers` of the lesson.
         """
-        framing = framing_of(result, self.plan, self.answer, self.subject, is_example=self.is_example)
+        framing = framing_of(result, Setting(self.plan, self.answer, self.subject, self.is_example))
         text = joined(framing.before, result.markdown, framing.after)
         self.show_answer(text, unused=framing.unused, what_if=framing.what_if)
         ax = result.plot()
@@ -265,7 +207,8 @@ class Lesson:
 
         Parameters
         ----------
-        name : {"ring", "majorities"}
+        name : str
+            The name of the drawing, such as "ring" or "majorities".
         """
         _check.known(name, DRAWINGS, f"drawing {_check.quoted(name)}")
         return DRAWINGS[name]()
@@ -293,7 +236,7 @@ class Lesson:
             text = f"{text}\n- {notice.replace('**', '')}"
         elif notice:
             text = f"{notice} {text.replace('**', '')}"
-        sources = _sources_text({name: origin for name, origin in self._origins.items() if name not in unused})
+        sources = sources_text({name: origin for name, origin in self._origins.items() if name not in unused})
         if self.is_example and sources and EXAMPLE not in sources:
             sources += " All else is from the example."
         overload = overload_text(self._own_with_numbers, self._own_answer) if self._has_question else ""
@@ -427,54 +370,7 @@ class Lesson:
         return self.sources or self._notice.text
 
 
-def replica_options(plan: Plan) -> dict[str, list[Any]]:
-    """Return the replication factors to compare, as an argument of `Plan.compare` that counts as the store does."""
-    by_region = plan.design.held
-    store = plan.design.placing
-    has_leaders = store.elects or store.shards or store.sequential
-    if len(by_region) == 1 or has_leaders:
-        return {"replicas": sorted({1, 2, 3, 4, 5, plan.design.replicas})}
-    factors: list[Any] = [1, 2, 3, 4, 5]  # per region
-    if len(set(by_region.values())) > 1 or max(by_region.values()) > 5:
-        factors.append(dict(by_region))
-    return {"rf": factors}
-
-
 def _subject(answer: Result | None, *, is_example: bool, has_typed_numbers: bool) -> str:
     if not is_example:
         return "the what-if" if what_if_text(answer) else "your plan"
     return "the example with your numbers" if has_typed_numbers else "the example"
-
-
-def _own_plan(path: str | Path, overrides: Mapping[str, Any] | None) -> Plan:
-    if not isinstance(path, str | os.PathLike) or Path(path).is_dir():
-        raise InputError(_check.must_be("plan", 'the path of a file, such as "mine.toml", or None', path))
-    with missing_file_as_input_error():
-        return read_plan(path, overrides)
-
-
-def _example(name: str) -> Plan:
-    return read_plan(os.path.normpath(shipped("notebooks") / name))
-
-
-def _number(name: str, plan: Plan, base: Any, own: Plan | None, example: str) -> tuple[Any, str]:
-    """Return a number of a plan and its origin. `base` lacks the typed numbers, and `own` is None for an example."""
-    number = PLAN_NUMBERS[name]
-    value = number.of(plan)
-    if value is None:
-        return number.of(_example(example)), EXAMPLE
-    base_value = number.of(base)
-    if base_value is None or number.text(base_value) != number.text(value):  # such as zones that shrank to the nodes
-        return value, FIRST_CELL
-    if own is None:
-        return value, EXAMPLE
-    return value, OWN_PLAN if any(own.value(key) is not None for key in number.keys) else DEFAULT
-
-
-def _sources_text(numbers: Mapping[str, tuple[str, str]]) -> str:
-    sentences = []
-    for origin in (FIRST_CELL, OWN_LOG, OWN_PLAN, DEFAULT, EXAMPLE):
-        items = [f"{name.replace('_', ' ')} {text}" for name, (source, text) in numbers.items() if source == origin]
-        if items:
-            sentences.append(f"{origin}: {', '.join(items)}.")
-    return " ".join(sentences)

@@ -3,14 +3,14 @@
 import math
 from typing import Any
 
-from ..display import format_share
-from .cluster_model.moves.changes import cache_size_text
-from .cluster_model.moves.sizes import size_text
-from .plan import Plan
-from .questions import question_of
-from .questions.answer.result import DoesNotApply
-from .questions.answer.subject_search import shared_evaluation
-from .wording.text import counted, joined
+from ...display import format_share
+from ..cluster_model.moves.changes import cache_size_text
+from ..cluster_model.moves.sizes import size_text
+from ..plan import Plan
+from ..questions import question_of
+from ..questions.answer.result import DoesNotApply
+from ..questions.answer.subject_search import shared_evaluation
+from ..wording.text import counted, joined
 
 
 def overload_text(plan: Any, answer: Any) -> str:

@@ -1,17 +1,15 @@
-"""The drawings of the notebooks. They have small fixed numbers, and their code teaches nothing."""
-
-from collections.abc import Callable
+"""The drawing of keys on a hash ring."""
 
 import numpy as np
 from numpy.typing import ArrayLike
 lazy from matplotlib.axes import Axes
 lazy from matplotlib.collections import LineCollection
 
-from .. import charts
-from .._base.arrays import Floats
-from ..display import PALETTE, Shown
-lazy from ..hashing import hash_keys
-lazy from ..placement import HashRing
+from .... import charts
+from ...._base.arrays import Floats
+from ....display import PALETTE, Shown
+lazy from ....hashing import hash_keys
+lazy from ....placement import HashRing
 
 KEY_COUNT = 60
 NODE_COLOURS = (*PALETTE[:3], PALETTE[4], "#222222")
@@ -70,19 +68,3 @@ def ring() -> Shown | None:
         vnodes=charts.Slider("vnodes in the right ring", [2, 4, 16, 64], "{} per node"),
         node_joins=charts.Slider("node E joins", [False, True]),
     )
-
-
-def majorities() -> Shown:
-    """Show which of one to five replicas are needed for a majority, and which may fail."""
-    counts = range(1, 6)
-    needed = np.array([(count, replica) for count in counts for replica in range(count // 2 + 1)])
-    spare = np.array([(count, replica) for count in counts for replica in range(count // 2 + 1, count)])
-    with charts.chart("Drawing: only every second replica is a spare", "replication factor", height=3) as ax:
-        ax.scatter(needed[:, 0], needed[:, 1], s=260, color=PALETTE[0], label="needed for a majority")
-        ax.scatter(spare[:, 0], spare[:, 1], s=260, color="white", edgecolor=PALETTE[0], lw=2, label="may fail")
-        ax.set(xticks=counts, yticks=[], xlim=(0.5, 5.5), ylim=(-0.6, 4.6))
-        ax.grid(visible=False)
-    return charts.table({"replicas": n, "majority": n // 2 + 1, "may fail": (n - 1) // 2} for n in counts)
-
-
-DRAWINGS: frozendict[str, Callable[[], Shown | None]] = frozendict(ring=ring, majorities=majorities)

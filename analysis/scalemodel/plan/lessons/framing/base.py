@@ -1,0 +1,22 @@
+"""What a framing is made from, and what it holds."""
+
+from typing import Any, NamedTuple
+
+
+class Setting(NamedTuple):
+    """The fields of a `Lesson` to which a result is related."""
+
+    plan: Any
+    answer: Any
+    subject: str
+    is_example: bool
+
+
+class Framing(NamedTuple):
+    """The sentences around an answer, the arguments of `Lesson.show_answer`, and whom the chart's title names."""
+
+    before: str = ""
+    after: str = ""
+    what_if: str = ""
+    unused: tuple[str, ...] = ()
+    chart_subject: str = ""

@@ -1,0 +1,14 @@
+"""The numbers that the cells of a lesson read, as ``given``."""
+
+from .placement import PlacementNumbers
+from .replicas import ReplicaNumbers
+
+
+class Numbers(
+    PlacementNumbers,
+    ReplicaNumbers,
+):
+    """The parameters of a notebook and the numbers in its `uses`, in base units, and what follows from its plan.
+
+    A cell reads these instead of the planner's records. Saved notebooks assign to them, so each is a cached property.
+    """

@@ -1,0 +1,38 @@
+"""Where each number of a lesson comes from, and the line that says so."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from ..parameters import PLAN_NUMBERS
+from ..plan import Plan
+from .examples import example_plan
+
+FIRST_CELL = "From the first cell"
+OWN_LOG = "From your log"
+OWN_PLAN = "From your plan"
+DEFAULT = "By default"
+EXAMPLE = "From the example"
+
+
+def number_and_origin(name: str, plan: Plan, base: Any, own: Plan | None, example: str) -> tuple[Any, str]:
+    """Return a number of a plan and its origin. `base` lacks the typed numbers, and `own` is None for an example."""
+    number = PLAN_NUMBERS[name]
+    value = number.of(plan)
+    if value is None:
+        return number.of(example_plan(example)), EXAMPLE
+    base_value = number.of(base)
+    if base_value is None or number.text(base_value) != number.text(value):  # such as zones that shrank to the nodes
+        return value, FIRST_CELL
+    if own is None:
+        return value, EXAMPLE
+    return value, OWN_PLAN if any(own.value(key) is not None for key in number.keys) else DEFAULT
+
+
+def sources_text(numbers: Mapping[str, tuple[str, str]]) -> str:
+    """Write a sentence for each origin. `numbers` has the origin and the text of each number."""
+    sentences = []
+    for origin in (FIRST_CELL, OWN_LOG, OWN_PLAN, DEFAULT, EXAMPLE):
+        items = [f"{name.replace('_', ' ')} {text}" for name, (source, text) in numbers.items() if source == origin]
+        if items:
+            sentences.append(f"{origin}: {', '.join(items)}.")
+    return " ".join(sentences)
