@@ -331,7 +331,7 @@ OTHER_TABLES = {
     "tail-latency": [""],
     "quorum-systems": ["older zone"],
     "cold-cache": ["", "refill", "expiry"],
-    "replicas-and-zones": ["downtimes", "causes", "losses"],
+    "replicas-and-zones": ["downtimes", "causes", "losses", "factors"],
     "failover": ["", "steps"],
     "headroom": ["", "latency", "spike"],
     "recovery": ["calls"],
