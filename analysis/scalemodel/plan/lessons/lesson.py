@@ -19,7 +19,7 @@ from ..wording.text import joined, sentence
 from .examples import example_plan
 from .first_cell import read_first_cell
 from .framing import framing_of
-from .framing.base import Setting
+from .framing.base import LessonContext
 from .notices import cluster_text, no_cache_text, overload_text, remedy_text, what_if_text, without_idle_what_if
 from .numbers import Numbers
 from .origins import EXAMPLE, FIRST_CELL, OWN_LOG, number_and_origin, sources_text
@@ -193,7 +193,7 @@ class Lesson:
         result : VnodeTarget, CacheTarget or a part of `answer`
             A result for the `numbers` of the lesson.
         """
-        framing = framing_of(result, Setting(self.plan, self.answer, self.subject, self.is_example))
+        framing = framing_of(result, LessonContext(self.plan, self.answer, self.subject, self.is_example))
         text = joined(framing.before, result.markdown, framing.after)
         self.show_answer(text, unused=framing.unused, what_if=framing.what_if)
         ax = result.plot()
@@ -203,12 +203,17 @@ class Lesson:
         _show_now(ax.figure.figure)
 
     def show_drawing(self, name: str) -> Shown | None:
-        """Display a drawing on small fixed numbers, with any sliders. A drawing without sliders returns its table.
+        """Display a drawing on small fixed numbers, with any sliders.
 
         Parameters
         ----------
         name : str
             The name of the drawing, such as "ring" or "majorities".
+
+        Returns
+        -------
+        Shown or None
+            The table of a drawing without sliders.
         """
         _check.known(name, DRAWINGS, f"drawing {_check.quoted(name)}")
         return DRAWINGS[name]()

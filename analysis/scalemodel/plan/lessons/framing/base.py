@@ -3,7 +3,7 @@
 from typing import Any, NamedTuple
 
 
-class Setting(NamedTuple):
+class LessonContext(NamedTuple):
     """The fields of a `Lesson` to which a result is related."""
 
     plan: Any

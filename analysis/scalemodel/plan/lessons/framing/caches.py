@@ -1,7 +1,7 @@
 """How the size for a hit ratio relates to the writes and expiries of a plan."""
 
 from ....display import format_share
-from .base import Framing, Setting
+from .base import Framing, LessonContext
 lazy from ...cache_target import CacheTarget
 lazy from ...questions.cache_size import CacheSize
 
@@ -9,14 +9,14 @@ MIN_HITS_LOST = 0.005
 """A plan that lowers the hit ratio of a log by less needs no sentence."""
 
 
-def cache_framing(target: CacheTarget, setting: Setting) -> Framing:
+def cache_framing(target: CacheTarget, context: LessonContext) -> Framing:
     """Name the source of the hits. A replay knows nothing of the plan's writes and expiries, which can cap them."""
     if target.trace is None:
-        return Framing(chart_subject=setting.subject)
+        return Framing(chart_subject=context.subject)
     framing = Framing(unused=() if target.trace.sizes is None else ("object_bytes",), chart_subject="the log")
-    if setting.is_example or not isinstance(setting.answer, CacheSize):
+    if context.is_example or not isinstance(context.answer, CacheSize):
         return framing
-    best_ratio = setting.answer.hit_ratio_with(target.trace.popularity().n)
+    best_ratio = context.answer.hit_ratio_with(target.trace.popularity().n)
     if best_ratio >= target.hit_ratio - MIN_HITS_LOST:
         return framing
     best_text = format_share(best_ratio, digits=3)

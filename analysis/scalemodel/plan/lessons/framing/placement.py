@@ -1,13 +1,13 @@
 """How the vnodes of a random ring relate to the store of a plan."""
 
-from .base import Framing, Setting
+from .base import Framing, LessonContext
 
 RING_SCHEMES = ("cassandra", "ring", "ketama")
 
 
-def vnodes_framing(setting: Setting) -> Framing:
+def vnodes_framing(context: LessonContext) -> Framing:
     """Say so if the store has no ring, or one for each region."""
-    design = setting.plan.design
+    design = context.plan.design
     if design.placing.scheme not in RING_SCHEMES:
         return Framing(what_if="the store of your plan has no ring, so it needs no vnodes")
     return Framing(before="Each region has its own ring." if len(design.regions) > 1 else "")
