@@ -2,13 +2,11 @@
 
 The downloads are not part of this project. ``registry.csv`` lists the URL, digest and licence of each data set.
 Traces become npz files with ``id`` (int32, dense, in order of first appearance) and, where the original has them,
-``size`` (int32, bytes) and ``ts`` (int32, seconds); tables become CSV. The digest is that of the
-original, or for the `CHECKED_AFTER_CONVERSION` that of the converted table, without its compression.
+``size`` (int32, bytes) and ``ts`` (int32, seconds); tables become CSV. The digest is that of the original.
 """
 
 import csv
 import gzip
-import hashlib
 import json
 import lzma
 import os
@@ -37,8 +35,6 @@ from .errors import InputError
 FOLDER = "SCALEMODEL_DATA"
 """The environment variable that names a folder of downloaded files."""
 
-CHECKED_AFTER_CONVERSION = ("gpu_outages",)
-
 
 class DatasetUnavailable(OSError):
     """A data set is not on this machine and could not be downloaded."""
@@ -61,10 +57,6 @@ class _Dataset:
     @property
     def original(self) -> str:
         return self.url.rsplit("/", 1)[-1]
-
-    @property
-    def original_sha256(self) -> str | None:
-        return None if self.name in CHECKED_AFTER_CONVERSION else self.sha256
 
     @property
     def candidate_paths(self) -> list[Path]:
@@ -213,14 +205,7 @@ def fetch(name: str) -> Path:
     target = dataset.candidate_paths[-1]
     with tempfile.TemporaryDirectory() as scratch, replacing(target) as converted:
         _CONVERTERS[dataset.converter](_fetch_original(dataset, Path(scratch)), converted)
-        if not dataset.original_sha256:
-            _check_converted(dataset, converted)
     return target
-
-
-def _check_converted(dataset: _Dataset, path: Path) -> None:
-    if hashlib.sha256(gzip.decompress(path.read_bytes())).hexdigest() != dataset.sha256:
-        raise _unavailable_error(dataset, "the SHA-256 of the converted table does not match the registry")
 
 
 def _check_integrity(path: Path) -> None:
@@ -255,14 +240,14 @@ def _fetch_original(dataset: _Dataset, scratch: Path) -> Path:
     for folder in _data_folders():
         path = folder / dataset.original
         if path.is_file():
-            if dataset.original_sha256 and pooch.file_hash(str(path)) != dataset.sha256:
+            if pooch.file_hash(str(path)) != dataset.sha256:
                 raise _unavailable_error(dataset, f"the SHA-256 of {path} does not match the registry")
             return path
     try:
         with _Download(f"Downloading {dataset.name}", dataset.bytes, "bytes") as bar:
             path = pooch.retrieve(
                 dataset.url,
-                known_hash=dataset.original_sha256 and f"sha256:{dataset.sha256}",
+                known_hash=f"sha256:{dataset.sha256}",
                 fname=dataset.original,
                 path=scratch,
                 downloader=pooch.HTTPDownloader(progressbar=bar),

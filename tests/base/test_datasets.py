@@ -123,9 +123,8 @@ def publish(server, monkeypatch):
 
     def publish(name, original, served=None):
         row = dict(datasets._registry())[name]
-        checked = original if row.original_sha256 else OUTAGES.encode()
         row = dataclasses.replace(
-            row, url=f"{server.address}/{row.original}", sha256=hashlib.sha256(checked).hexdigest()
+            row, url=f"{server.address}/{row.original}", sha256=hashlib.sha256(original).hexdigest()
         )
         monkeypatch.setattr(datasets, "_registry", lambda: {name: row})
         server.files[row.original] = original if served is None else served
@@ -157,13 +156,6 @@ def test_an_original_is_downloaded_once_and_converted(converter, publish, server
     assert fetch(name) == path
     assert len(server.requests) == 1
     assert [p for p in path.parent.iterdir() if p != path] == []  # neither the original nor a temporary file is left
-
-
-def test_a_table_that_converts_to_other_outages_is_not_kept(publish):
-    publish("gpu_outages", FAULTS, served=FAULTS.replace(b"0.5", b"0.6"))
-    with pytest.raises(DatasetUnavailable, match="SHA-256 of the converted table"):
-        fetch("gpu_outages")
-    assert not available("gpu_outages")
 
 
 def test_every_converter_is_tested_and_every_row_has_one():
