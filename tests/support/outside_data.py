@@ -16,6 +16,7 @@ UNPUBLISHED_SOURCES = {
     "latency/cloud_rtt.csv": "the folders latency_aws and latency_gcp of vitorenesduarte/fantoch",
     "load/nasa_http_1995_per_minute.csv.gz": "the trace NASA-HTTP of the Internet Traffic Archive",
     "load/pypi_linux_x86_64_daily.csv.gz": "the series of load in data/ATTRIBUTION.md, like the files beside it",
+    "osg_outages/outages.csv": "the Open Science Grid in data/ATTRIBUTION.md, like the file beside it",
     "outages/fleets.csv.gz": "the outages of fleets in data/ATTRIBUTION.md, like the files beside it",
     "root_dns/dns_a_daily.csv.gz": "the series of load in data/ATTRIBUTION.md, like the files beside it",
 }

@@ -91,7 +91,9 @@ def is_value(field: str) -> bool:
     return bool(_NUMBER.fullmatch(text)) or (text[:1].isalnum() and len(text) < 50 and is_date(text))
 
 
-def detect_layout(head: str, expected_names: Collection[str] = (), named: bool | None = None) -> TableLayout:
+def detect_layout(
+    head: str, expected_names: Collection[str] = (), named: bool | None = None, has_short_rows: bool = False
+) -> TableLayout:
     r"""Return the layout of a table that begins with `head`.
 
     Parameters
@@ -102,6 +104,8 @@ def detect_layout(head: str, expected_names: Collection[str] = (), named: bool |
         Names that its columns may have, as `plain` returns them.
     named : bool, optional
         Whether the table has a header. By default, this is detected.
+    has_short_rows : bool
+        Whether rows may omit their last fields. The line with the most `expected_names` then sets the width.
 
     Raises
     ------
@@ -116,14 +120,16 @@ def detect_layout(head: str, expected_names: Collection[str] = (), named: bool |
     """
     lines = _lines_of(head)
     declared_separator = re.match(r"\ufeff?\"?sep=(.)\"?\s*$", lines[0]) if lines else None
+    header_names = expected_names if has_short_rows else ()
     candidates = [
-        _SplitLines(lines[:SAMPLE_LINES], separator)
+        _SplitLines(lines[:SAMPLE_LINES], separator, header_names)
         for separator in ((declared_separator[1],) if declared_separator else SEPARATORS)
     ]
     best_split = max(candidates, key=lambda split: split.score)
     table = _SplitLines(
         lines,
         best_split.separator if best_split.width > 1 and (declared_separator or best_split.regular_share > 0.5) else "",
+        header_names,
     )
     title_lines, names, skipped_lines = _find_header(table, expected_names, named)
     if not names:  # above a table without a header, a row of another width is data too
@@ -147,11 +153,13 @@ def _lines_of(text: str) -> list[str]:
 
 
 class _SplitLines:
-    """The lines of a table, split at one candidate separator."""
+    """The lines of a table, split at one candidate separator. Those below a line of `header_names` get its width."""
 
-    def __init__(self, lines: Sequence[str], separator: str) -> None:
+    def __init__(self, lines: Sequence[str], separator: str, header_names: Collection[str]) -> None:
         self.separator = separator
         self.rows = [(line_number, fields) for line_number, fields in _split_rows(lines, separator) if any(fields)]
+        if header_names:
+            self.rows = _padded(self.rows, header_names)
         widths = Counter(len(fields) for _, fields in self.rows)
         self.width = max(widths, key=lambda width: (widths[width] * (width > 1), width), default=1)
         self.first_row = next((i for i, (_, fields) in enumerate(self.rows) if len(fields) == self.width), 0)
@@ -172,6 +180,16 @@ class _SplitLines:
             round(clean_fields / max(len(fields), 1), 1),
             self.width,
         )
+
+
+def _padded(rows: list[tuple[int, tuple[str, ...]]], names: Collection[str]) -> list[tuple[int, tuple[str, ...]]]:
+    """Add empty fields to the rows that are shorter than the header, which is the first row with the most `names`."""
+    counts = [sum(plain(field) in names for field in fields) for _, fields in rows[:SAMPLE_LINES]]
+    if max(counts, default=0) < 2:
+        return rows
+    header = counts.index(max(counts))
+    width = len(rows[header][1])
+    return rows[:header] + [(line, fields + ("",) * (width - len(fields))) for line, fields in rows[header:]]
 
 
 def _split_rows(lines: Sequence[str], separator: str) -> Iterator[tuple[int, tuple[str, ...]]]:
