@@ -1,4 +1,4 @@
-"""Write the arguments and the result of a main function into the page of its model, from its docstring.
+"""Write the arguments, result and near twins of a main function into the page of its model, from its docstring.
 
 The name of a generated part, such as `<!-- placement.balance -->`, is that of the function, class or method.
 """
@@ -29,7 +29,11 @@ def _entry(name: str) -> str:
     member = inspect.unwrap(wrapped)
     _, *parts = SECTION.split(f"{inspect.getdoc(member)}\n")
     sections = dict(zip(parts[::2], parts[1::2], strict=True))
-    blocks = ["\n".join(_arguments(sections.get("Parameters", ""))), *_results(sections.get("Returns", ""))]
+    blocks = [
+        "\n".join(_arguments(sections.get("Parameters", ""))),
+        *_results(sections.get("Returns", "")),
+        _related(sections.get("See Also", "")),
+    ]
     details = "\n\n".join(filter(None, blocks)).replace("``", "`")
     return (
         f"**`{name}`**`{signature(member)}`\n\n{summary(member)}\n\n"
@@ -41,6 +45,11 @@ def _arguments(section: str) -> Iterator[str]:
     for names, kind, description in ENTRY.findall(section):
         body = indent(dedent(description).strip(), "  ")
         yield f"- `{names.replace('\\', '')}` ({kind}):\n{body}"
+
+
+def _related(section: str) -> str:
+    items = [f"- `{name.removeprefix('scalemodel.')}`: {use}" for name, use, _ in ENTRY.findall(section)]
+    return "\n".join(["See also:\n", *items]) if items else ""
 
 
 def _results(section: str) -> Iterator[str]:

@@ -73,6 +73,5 @@ def test_a_reader_elsewhere_waits_for_the_write_to_travel(ack):
     assert store.staleness(40 * ms, reader="eu") == pytest.approx(3 / 4, rel=1e-4)
 
 
-def test_the_later_options_are_in_the_repr_only_if_they_are_set():
-    assert repr(of_round_trips(Constant(ms))).endswith("speculative_retry=None)")
-    assert repr(of_round_trips(Constant(ms), send_to="all")).endswith("speculative_retry=None, send_to='all')")
+def test_the_repr_has_every_option():
+    assert repr(of_round_trips(Constant(ms))).endswith("send_to='closest', with_coordinator=False, down=None)")

@@ -8,6 +8,7 @@ import pytest
 from paths import ROOT
 from reference import replica_designs as reference
 
+from scalemodel.availability import Failures
 from scalemodel.datasets import cassandra_levels
 from scalemodel.latency import Constant, Empirical, Exponential, Mixture, Uniform
 from scalemodel.replication import compare_replicas
@@ -55,7 +56,7 @@ def test_stale_reads_of_memoryless_replicas(writes, share, targets, decay):
 
 
 def test_five_replicas_in_a_ring_of_three_zones_are_down_longer_than_three():
-    independent = {"failures": {"node": 0.005, "zone": 1e-4}}
+    independent = {"failures": Failures(0.005, zone=1e-4)}
     designs = [{"replicas": 3}, {"replicas": 5}, {"replicas": 5, "spread": "even"}]
     rows = [row_of(FIXED, **design) for design in designs]
     assert [row.downtime_min for row in rows] == pytest.approx([40.9, 54.0, 2.63], rel=2e-3)
@@ -163,7 +164,7 @@ def test_downtime_is_the_sum_over_all_failures(zones, spread):
         zones=len(set(zones["a"])),
         levels=[("LOCAL_ONE", "LOCAL_QUORUM"), ("QUORUM", "EACH_QUORUM")],
         round_trips="50 ms",
-        failures=rates,
+        failures=Failures(**rates),
         spread=spread,
     ).to_frame()
     orders = [[client, *(region for region in zones if region != client)] for client in zones]
@@ -182,7 +183,7 @@ def test_downtime_is_the_sum_over_all_failures(zones, spread):
 )
 def test_the_worst_key_of_a_ring_is_not_always_the_most_crowded(replicas, zones, level, fatal_zones):
     """These keys have 3 + 3, 3 + 3 + 1 and 3 + 1 + 1 replicas."""
-    row = row_of(FIXED, replicas=replicas, zones=zones, level=level, failures={"zone": 1e-6})
+    row = row_of(FIXED, replicas=replicas, zones=zones, level=level, failures=Failures(zone=1e-6))
     assert row.downtime_min == pytest.approx(fatal_zones * 1e-6 * reference.MINUTES_PER_YEAR, rel=1e-5)
 
 
@@ -237,7 +238,7 @@ def test_a_region_that_is_down_has_no_clients_and_no_replicas():
 def test_a_figure_that_equals_its_target_meets_it():
     assert row_of(FIXED, targets={"write_p90": "3.6 ms", "read_p999": 4 * ms}).holds
     assert row_of(FIXED, targets={"write_p90": "3.59 ms", "read_p999": 4 * ms}).misses == "write_p90"
-    assert row_of(FIXED, replicas=1, failures="99.9%", targets={"availability": "99.9%"}).holds
+    assert row_of(FIXED, replicas=1, failures=Failures("99.9%"), targets={"availability": "99.9%"}).holds
 
 
 def test_a_share_of_stale_reads_above_its_target_misses_it():
@@ -247,7 +248,7 @@ def test_a_share_of_stale_reads_above_its_target_misses_it():
 
 
 def test_clients_leave_a_region_whose_only_zone_is_down():
-    options = {"replicas": {"us": 3, "eu": 3}, "zones": 1, "round_trips": "80 ms", "failures": {"zone": 0.01}}
+    options = {"replicas": {"us": 3, "eu": 3}, "zones": 1, "round_trips": "80 ms", "failures": Failures(zone=0.01)}
     row = row_of(FIXED, level="LOCAL_QUORUM", **options)
     assert row.survives_zone
     assert row.downtime_min == pytest.approx(0.01**2 * reference.MINUTES_PER_YEAR)

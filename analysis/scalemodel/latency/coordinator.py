@@ -10,6 +10,7 @@ has its own sum in `cluster/responses.py`, because there X and Y differ by shard
 once. `tests/replication/test_compare_with_plans.py` checks that the two agree on an idle cluster.
 """
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -29,9 +30,22 @@ HOP_QUANTILE = 0.05
 """The quantile of an idle replica's read latency that stands for one hop: the fastest responses are mostly network."""
 
 
+def coordinator_hop(idle_latency: Latency, round_trips: Iterable[float] = ()) -> float:
+    """Return a guess of the seconds that a read spends between the coordinator and a replica in its region.
+
+    That way is no longer than any known round trip. A round trip of 0, as on the diagonal of a matrix, states nothing.
+
+    Examples
+    --------
+    >>> from scalemodel.latency import Constant
+    >>> coordinator_hop(Constant(0.005), [0, 0.08]), coordinator_hop(Constant(0.005), [0, 0.001])
+    (0.005, 0.001)
+    """
+    return min([_fastest_reads(idle_latency), *(float(trip) for trip in round_trips if trip > 0)])
+
+
 @array_cache(maxsize=32)
-def coordinator_hop(idle_latency: Latency) -> float:
-    """Return the seconds that a read spends on its way between the client and the coordinator."""
+def _fastest_reads(idle_latency: Latency) -> float:
     return float(idle_latency.quantile(HOP_QUANTILE))
 
 

@@ -7,8 +7,8 @@ A `Replication` waits for `r` of `n` replicas to read and for `w` to write. `Cas
 data centres, and `DynamoDB` has a leader. All implement `Store`: latency (`read_latency`, `write_latency`), staleness
 (`staleness`, `t_visibility`) and fault tolerance (`read_resilience`, `write_resilience`). The t-visibility is the time
 after a write until reads are fresh. Latency is exact. Staleness is integrated numerically, or simulated for measured
-delays. `Simulated` provides a Monte Carlo cross-check. `QuorumSizes` chooses the quorum sizes, and `replication_table`
-compares many settings of a store whose reads ask all replicas.
+delays. `Simulated` provides a Monte Carlo cross-check. `replication_table` compares many settings of a store whose
+reads ask all replicas. `compare_replicas` supersedes `QuorumSizes`.
 
 `write`, `ack`, `read` and `response` are one-way latencies. `write` is required, and each of the others defaults to the
 one before it, so with only `write`, a request takes two such times. If you have a replica's whole response time,

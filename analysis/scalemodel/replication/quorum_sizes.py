@@ -31,7 +31,7 @@ class Sizes(NamedTuple):
 
 @dataclass(frozen=True)
 class QuorumSizes(Shown):
-    """All read and write quorum sizes, and the fastest pair that meets two targets.
+    """All read and write quorum sizes, and the fastest pair that meets two targets. Superseded by `compare_replicas`.
 
     A write goes to all replicas, a read to as many as it waits for.
 
@@ -50,6 +50,10 @@ class QuorumSizes(Shown):
     lost : int
         Target: the number of arbitrary replica failures to tolerate without losing acknowledged writes or availability.
         It must be less than half of `replicas`.
+
+    See Also
+    --------
+    scalemodel.replication.compare_replicas : Prefer it. ``with_coordinator=False`` gives the same latencies.
 
     Examples
     --------

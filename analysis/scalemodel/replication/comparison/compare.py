@@ -1,19 +1,22 @@
 """`compare_replicas`: from measured round trips to a table of designs."""
 
 from collections.abc import Iterable, Mapping
+from itertools import combinations
 from typing import Any
 
 from ..._base import check as _check
 from ..._base.mapping import all_keys
 from ..._base.progress import steps
 from ...errors import InputError
-from ...failures import Failures, as_failures
+from ...failures import Failures, stated_rates, with_usual_rates
 from ...latency.data import LatencyLike
-from ..cassandra import SendTo
+from ...topology import RoundTrips
+from ..cassandra import SendTo, hop_within
 from .figures import DesignFigures, topology_of
-from .inputs import between_regions, read_levels, read_regions, read_replicas, read_zones, replica_latency
-from .layouts import USUAL_LEVELS, Spread, list_designs
+from .inputs import read_levels, read_replicas, read_zones, replica_latency
+from .layouts import USUAL_LEVELS, ReplicaDesign, Spread, list_designs
 from .ranking import frontier
+from .regions import between_regions, read_regions
 from .result import ReplicaComparison
 from .targets import read_targets
 from .wording import Assumptions
@@ -38,9 +41,12 @@ def compare_replicas(
 ) -> ReplicaComparison:
     """Compare replication factors, placements and consistency levels by latency, stale reads, downtime and copies.
 
-    It needs only the measured latency of one replica. The defaults describe Cassandra and ScyllaDB. Write times with
-    their unit, such as ``"80 ms"``. A bare number is seconds. One that may be milliseconds, such as a target of 20 or a
-    round trip of 65.3, is refused. As in a plan, a target that is a float, such as ``1500 * ms``, is always seconds.
+    It needs only the measured latency of one replica. The defaults describe Cassandra, and ScyllaDB with vnodes. For
+    ScyllaDB's tablets, pass ``spread="even"``.
+
+    Write times with their unit, such as ``"80 ms"``. Text is read as in a plan's file. A bare number is seconds. One
+    that may be milliseconds, such as a target of 20 or a round trip of 65.3, is refused. As in a plan, a target that is
+    a float, such as ``1500 * ms``, is always seconds.
 
     Parameters
     ----------
@@ -63,7 +69,8 @@ def compare_replicas(
         The round trips between regions: ``{("us", "eu"): "80 ms"}``, or one duration for all pairs. A frame is a matrix
         with the regions as its index and columns, such as ``matrix_ms * sm.units.ms``, or has three columns such as
         ``src``, ``dst`` and ``rtt_ms``. A round trip from a region to itself is added between the coordinator and
-        the other replicas there.
+        the other replicas there. A 0 in a matrix is an empty cell. Known regions of AWS and Google Cloud, such as
+        ``"us-east-1"``, have the default round trips of a plan.
     levels : str, int, or sequence of these or of pairs
         The consistency levels, such as ``["ONE", "QUORUM", ("ONE", "ALL"), (2, 2)]``. A name or a number of replicas
         applies to both reads and writes, and a pair in the list is (reads, writes). The default has the usual levels
@@ -71,9 +78,10 @@ def compare_replicas(
         ``EACH_QUORUM`` become ``QUORUM``. A shared factor omits these three, and any design omits a level for which it
         has too few replicas.
     failures : Failures, mapping, float or str, optional
-        The share of the time that each part is down, as in `scalemodel.availability.unavailability`, such as
-        ``{"node": "0.5%", "zone": "0.01%", "region": "0.001%"}``. Only the stated parts fail. By default, nodes are
-        down 0.5% of the time with an overdispersion of 1, zones 0.01%, and regions never.
+        The share of the time that each part is down, such as ``{"node": "0.5%", "region": "0.001%"}``. By default,
+        nodes are down 0.5% of the time with an overdispersion of 1, zones 0.01%, and regions never. A mapping replaces
+        only the rates that it names, and a single value that of the nodes. ``{"zone": 0}`` means never. In a
+        `Failures`, only the stated parts fail.
     targets : mapping, optional
         Keys of a plan's ``[targets]``, such as ``{"write_p99": "20 ms", "availability": "99.99%"}``:
 
@@ -98,12 +106,19 @@ def compare_replicas(
     ReplicaComparison
         A notebook shows the answer and the main rows. `title` is the answer in one line, and `best` its row, or None if
         no design meets the targets. `to_frame()` has all designs and figures, ``query("survives_region")`` some of
-        them, and `plot()` draws the frontier.
+        them, and `plot()` draws the frontier. The result is true if it has a best design.
 
     Raises
     ------
     InputError
         If a time lacks its unit, a round trip is missing, or no design has enough replicas for a level.
+
+    See Also
+    --------
+    scalemodel.availability.replica_counts : For only the downtime of a majority, with replicas spread evenly.
+    scalemodel.latency.kth_of : For only the latency, if all replicas are asked and there is no coordinator.
+    scalemodel.replication.replication_table : For a Dynamo-style store that asks all replicas, from one-way times.
+    scalemodel.replication.Cassandra : For one design with speculative retries, from one-way times.
 
     Notes
     -----
@@ -136,7 +151,9 @@ def compare_replicas(
     checked_targets = read_targets(targets)
     factors = read_replicas(replicas)
     named_regions = list(all_keys(item for item in factors if isinstance(item, Mapping)))
-    region_sets, trips = read_regions(regions, round_trips, named_regions)
+    places = read_regions(regions, round_trips, named_regions)
+    region_sets = places.sets
+    trips = places.round_trips
     if not with_coordinator:  # no replica asks another, and the measured latency has the client's trip
         trips = between_regions(trips)
     has_factors = not all(isinstance(item, Mapping) for item in factors)
@@ -147,17 +164,16 @@ def compare_replicas(
     if len(designs) > MAX_DESIGNS:
         raise InputError(f"at most {MAX_DESIGNS:,} designs can be compared (got {len(designs):,}): give fewer choices")
     layouts = [design.layout for design in designs]
-    if round_trips is None and any(len(layout.regions) > 1 for layout in layouts):
+    used_pairs = (pair for layout in layouts for pair in combinations(layout.regions, 2))
+    if round_trips is None and any(trips.get(*pair) is None for pair in used_pairs):
         raise InputError('several regions need round_trips, such as "80 ms" or {("us", "eu"): "80 ms"}')
     used_regions = tuple(sorted(all_keys(layout.replicas for layout in layouts), key=region_order.index))
-    all_regions = list(dict.fromkeys([*used_regions, *trips.places]))  # `failures` may name them
+    all_regions = list(dict.fromkeys([*used_regions, *places.listed]))  # `failures` may name them
     most_replicas = max(max(layout.counts) for layout in layouts)
     topologies = {
         count: topology_of(all_regions, count, most_replicas, trips) for count in {layout.zones for layout in layouts}
     }
-    failure_model = as_failures(
-        Failures(failures) if isinstance(failures, str) else failures, topologies[layouts[0].zones]
-    )
+    failure_model = with_usual_rates(failures)
     figures = {
         count: DesignFigures(
             topology=topology,
@@ -181,9 +197,20 @@ def compare_replicas(
     assumptions = Assumptions(
         regions=used_regions,
         failures=failure_model,
-        has_default_failures=failures is None,
+        default_rates=set() if isinstance(failures, Failures) else {"node", "zone"} - stated_rates(failures).keys(),
+        places=places if has_factors else places._replace(are_counted=False),
+        guessed_hop=hop_within(reads, trips) if with_coordinator and _needs_hop(designs, trips) else 0.0,
         send_to=send_to,
         with_coordinator=with_coordinator,
         spread=spread,
     )
     return ReplicaComparison(tuple(rows), checked_targets, assumptions)
+
+
+def _needs_hop(designs: Iterable[ReplicaDesign], trips: RoundTrips) -> bool:
+    """Return whether some read waits for a second replica in a region that has no stated round trip to itself."""
+    return any(
+        count > 1 and not trips.between(region, region) and sum(layout.needed(levels.reads, region).values()) > 1
+        for _, layout, levels in designs
+        for region, count in layout.replicas.items()
+    )

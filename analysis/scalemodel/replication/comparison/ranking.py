@@ -27,10 +27,15 @@ def shown_downtime(row: Row) -> float:
     return float(max(row["downtime_min"], MIN_DOWNTIME_MINUTES))
 
 
+def risks_writes(row: Row) -> bool:
+    """Return whether a design pays for several copies, but can lose acknowledged writes with one node."""
+    return bool(row["copies"] > 1 and row["writes_lost_with"] == "node")
+
+
 def cost_rank(row: Row) -> tuple[Any, ...]:
-    """Return a sort key: the fewest copies and regions first, and then the safest design."""
+    """Return a sort key: the fewest copies and regions, and then the best figures. `risks_writes` ranks last."""
     figures = map(_rounded, (row["downtime_min"], row["stale_share"], slower_p99(row)))
-    return row["copies"], row["regions"], row["writes_lost_with"] == "node", *figures
+    return risks_writes(row), row["copies"], row["regions"], *figures
 
 
 def closeness_rank(row: Row) -> tuple[Any, ...]:

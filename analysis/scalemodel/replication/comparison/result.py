@@ -20,23 +20,28 @@ class ReplicaComparison(Shown):
     """Replication factors, placements and consistency levels, with their latency, staleness, downtime and cost.
 
     `compare_replicas` returns it. A notebook shows the answer, and up to twelve designs. `to_frame` has all designs and
-    all figures, and `plot` draws them.
+    all figures, and `plot` draws them. The result is true if a design meets the targets, so a test can assert it.
     """
 
     _rows: tuple[Row, ...]
     _targets: DesignTargets
     _assumptions: wording.Assumptions
 
+    def __bool__(self) -> bool:
+        """Return whether some design meets the targets."""
+        return any(row["holds"] for row in self._rows)
+
     @property
     def title(self) -> str:
-        """The answer in one line: the best design, or the closest one and what it misses."""
+        """The answer in one line: the best design and what it gives up, or the closest one and what it misses."""
         return wording.title(self._rows, self._targets)
 
     @property
     def best(self) -> pd.Series | None:
         """The row of `to_frame` that meets the targets with the fewest copies and then regions; None if no row does.
 
-        Ties go to writes that survive the loss of a node, then to less downtime, and then to fewer stale reads.
+        A design with several copies that can lose acknowledged writes with one node ranks last. Ties go to less
+        downtime, and then to fewer stale reads.
         """
         row = closest_design(self._rows, self._targets)
         return self.to_frame().iloc[self._rows.index(row)] if row["holds"] else None

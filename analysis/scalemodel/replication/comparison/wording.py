@@ -6,8 +6,10 @@ from typing import Any, NamedTuple
 
 from ...display import format_share, format_time
 from ...failures import Failures
+from ...latency.cloud_round_trips import known_trips_text
 from ...units import minutes, ms
-from .ranking import MIN_DOWNTIME_MINUTES, closest_design
+from .ranking import MIN_DOWNTIME_MINUTES, closest_design, risks_writes
+from .regions import Regions
 from .targets import DesignTargets, Lost, Row, failure_text, latency_column
 
 TEXT_WIDTH = 80
@@ -18,7 +20,9 @@ class Assumptions(NamedTuple):
 
     regions: tuple[str, ...]
     failures: Failures
-    has_default_failures: bool
+    default_rates: set[str]
+    places: Regions
+    guessed_hop: float
     send_to: str
     with_coordinator: bool
     spread: str
@@ -65,12 +69,19 @@ def title(rows: Sequence[Row], targets: DesignTargets) -> str:
         else:
             opening = "Cheapest without stale reads" if row["holds"] else "Every design allows stale reads. Cheapest"
         read_p99, write_p99 = (format_time(row[f"{side}_p99_ms"] * ms) for side in ("read", "write"))
-        return (
-            f"{opening}: {name}; p99 {read_p99} for reads and {write_p99} for writes, "
-            f"down {_downtime_text(row)} per year"
-        )
+        figures = f"p99 {read_p99} for reads and {write_p99} for writes, down {_downtime_text(row)} per year"
+        return "; ".join(filter(None, [f"{opening}: {name}", figures, _risks_text(row, rows)]))
     reasons = " and ".join(_miss_text(row, key, targets) for key in row["misses"].split(", "))
     return f"No design meets the targets. Closest: {name}, which {reasons}"
+
+
+def _risks_text(row: Row, rows: Sequence[Row]) -> str:
+    """Say what a design gives up. If every design has one region, none could survive its loss, so that is no choice."""
+    risks = [] if row["strict"] else [f"{_stale_cell(row)} of reads are stale"]
+    part = row["writes_lost_with"]
+    if part in ("node", "zone") or (part == "region" and any(other["regions"] > 1 for other in rows)):
+        risks.append(f"acknowledged writes can be lost with a {part}")
+    return ", and ".join(risks)
 
 
 def _miss_text(row: Row, key: str, targets: DesignTargets) -> str:
@@ -128,20 +139,44 @@ def notes(rows: Sequence[Row], shown: Sequence[Row], targets: DesignTargets, ass
     if has_regions:
         names = ", ".join(assumptions.regions)
         reading.append(f"A + separates regions ({names}). Each region of a design has clients, and the slowest counts.")
+    reading += _first_regions_note(assumptions.places)
     if any("/" in level_text(row) for row in shown):
         reading.append("Two levels are for reads/writes.")
     if not all(row["strict"] for row in shown):
         reading.append(f"Stale reads start {format_time(targets.stale_after)} after a write, and miss it.")
     if targets.are_stated and targets.stale_reads is None and not all(row["strict"] for row in rows):
         reading.append("Levels with stale reads pass only if you set the target stale_reads.")
+    if any(row["holds"] and risks_writes(row) and row["copies"] < shown[0]["copies"] for row in rows):
+        reading.append("Fewer copies also meet the targets, but can lose acknowledged writes with a node.")
     if len(shown) < len(rows):
         reading.append(f"These are {len(shown)} of {len(rows)} designs; to_frame() has them all.")
     recipients = "all replicas" if assumptions.send_to == "all" else "only the closest replicas that it needs"
     coordinator = "passes through one replica as its" if assumptions.with_coordinator else "has no"
     model = [f"A read asks {recipients}, and a request {coordinator} coordinator. There is no load."]
+    if assumptions.guessed_hop:
+        model.append(
+            f"A read's hop to a second replica is guessed as {format_time(assumptions.guessed_hop)} "
+            "(set round_trips from a region to itself)."
+        )
+    if cloud_trips := assumptions.places.cloud_trips:
+        model.append(f"Assumed round trips: {known_trips_text(cloud_trips)} (set round_trips).")
     if assumptions.spread == "ring" and any(_can_crowd(row) for row in rows):
         model.append("As in Cassandra's ring, some keys have all their surplus replicas in one zone (set spread).")
     return [" ".join(reading), " ".join([*model, _failure_note(assumptions, has_regions=has_regions)])]
+
+
+def _first_regions_note(places: Regions) -> list[str]:
+    """Say which regions a count took, if the user could have meant others."""
+    partial_sets = [names for names in places.sets if len(names) < len(places.listed)]
+    if not places.are_counted or not partial_sets:
+        return []
+    taken = partial_sets[-1]
+    others = [*taken[:-1], places.listed[-1]]
+    count, first = ("one region", "first") if len(taken) == 1 else (f"{len(taken)} regions", "first ones")
+    return [
+        f"A design in {count} takes the {first} of round_trips ({', '.join(taken)}).",
+        f"To choose others, name them, as in regions={others}.",
+    ]
 
 
 def _can_crowd(row: Row) -> bool:
@@ -152,9 +187,13 @@ def _failure_note(assumptions: Assumptions, *, has_regions: bool) -> str:
     failures = assumptions.failures
     levels = ("zone", "region") if has_regions or "region" in failures.levels else ("zone",)
     rates = {"node": failures.node} | {level: failures.levels.get(level, 0.0) for level in levels}
-    shares = ", ".join(f"a {level} {_rate_text(rate)}" for level, rate in rates.items())
-    if assumptions.has_default_failures:
+    defaults = assumptions.default_rates
+    if defaults == {"node", "zone"} and "region" not in failures.levels:
+        shares = ", ".join(f"a {level} {_rate_text(rate)}" for level, rate in rates.items())
         return f"Assumed share of the time down: {shares} (set failures)."
+    shares = ", ".join(
+        f"a {level} {_rate_text(rate)}{' (assumed)' if level in defaults else ''}" for level, rate in rates.items()
+    )
     return f"Share of the time down: {shares}."
 
 

@@ -13,6 +13,7 @@ from typing import Any
 from ...._planner.checks import COST
 from ....cache.observed_hits import BandEnd, CacheUse
 from ....errors import InputError
+from ....latency.cloud_round_trips import known_round_trips
 from ....services.components import Part, System
 from ....services.queue_rules import QueueRules
 from ....services.regions import callees_without_trip
@@ -50,7 +51,6 @@ from ...file.descriptions.observed_design import value_of
 from ...file.descriptions.system_defaults import own_tables, store_tables
 from ...file.descriptions.system_description import with_system_risks
 from ...file.inputs.stated_hits import memory_in_nodes
-from ...file.tables.round_trips import known_round_trips
 from ...system_model.model import SystemModel
 from ...system_model.sizes import file_key, store_key
 from ...system_model.store_component import StoreRules, store_cluster

@@ -9,6 +9,7 @@ from ...._io.toml import toml
 from ...._values.quantity import quantity
 from ....display import format_bytes
 from ....errors import InputError
+from ....latency.cloud_round_trips import SOURCE
 from ....stores import STORES, Rule, Store, store_of
 from ....stores.any_store import PLAIN_QUEUE_RULE, THROTTLED_RULE
 from ....stores.rules import ASSUMED
@@ -20,7 +21,7 @@ from ...machines.managed_machines import system_machine
 from ...machines.price_list import VOLUME_PRICE, Machine, machines
 from ...wording.note import Note, assumed
 from ...wording.text import per_year
-from ..tables.round_trips import SOURCE, default_round_trips
+from ..tables.round_trips import default_round_trips
 from .level_words import with_common_levels
 from .listed_keys import (
     OWNS_REASON,

@@ -7,11 +7,11 @@ from pathlib import Path
 from ...._io.files import path_from
 from ...._io.toml import comment, commented, toml
 from ....errors import InputError
+from ....latency.cloud_round_trips import known_round_trips
 from ....stores import read_nodes, store_of
 from ....stores.listing_formats import listed_store
 from ...infrastructure.documents import is_infrastructure_file
 from ..tables.names import system_name
-from ..tables.round_trips import known_round_trips
 from .code_template import TARGETS, workload_table
 from .template import title_line
 
