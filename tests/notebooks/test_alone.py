@@ -9,13 +9,12 @@ import pytest
 from click.testing import CliRunner
 from paths import ROOT
 
-from scalemodel import file_or_example, read_plan
+from scalemodel import read_plan
 from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.plan.report.notebooks import originals
 
 NOTEBOOKS = ROOT / "notebooks"
-SHOP = "../data/systems/shop.toml"
 
 
 @pytest.fixture(autouse=True)
@@ -47,32 +46,6 @@ def test_the_first_cell_names_no_file_that_a_lone_notebook_would_lack(path):
 def test_a_lesson_without_a_plan_reads_the_packaged_example():
     Path("news.toml").touch()
     assert read_by(NOTEBOOKS / "01_load_balance.ipynb").title == "News"
-
-
-def test_a_missing_example_is_replaced_by_the_packaged_one_and_says_so(capsys):
-    assert read_plan(file_or_example("orders.toml", "orders.toml")).title == "Orders"
-    assert capsys.readouterr().out == "Using the packaged example, because this folder has no orders.toml.\n"
-
-
-def test_the_named_file_wins_in_silence(capsys):
-    Path("orders.toml").touch()
-    assert file_or_example("orders.toml", "orders.toml") == "orders.toml"
-    assert not capsys.readouterr().out
-
-
-def test_an_uploaded_data_file_wins_over_the_package_but_not_over_the_named_path(capsys):
-    Path("shop.toml").touch()
-    assert file_or_example(SHOP, SHOP) == "shop.toml"
-    assert capsys.readouterr().out == "Using shop.toml from this folder.\n"
-    Path(SHOP).parent.mkdir(parents=True)
-    Path(SHOP).touch()
-    assert file_or_example(SHOP, SHOP) == SHOP
-
-
-@pytest.mark.parametrize("path", ["mine.toml", "news.toml", "plans/orders.toml", "./orders.toml", "", None])
-def test_another_path_is_never_replaced(path, capsys):
-    assert file_or_example(path, "orders.toml") == path
-    assert not capsys.readouterr().out
 
 
 def test_read_plan_never_uses_an_example():

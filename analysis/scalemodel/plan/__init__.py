@@ -41,7 +41,6 @@ lazy from .fitting.cluster import Fitted as Fitted
 lazy from .fitting.cluster import fit_plan as fit_plan
 lazy from .fitting.system import FittedSystem as FittedSystem
 lazy from .fitting.system import fit_system as fit_system
-lazy from .lessons.examples import file_or_example as file_or_example
 lazy from .lessons.lesson import Lesson as Lesson
 lazy from .monitoring.metrics import Metrics as Metrics
 lazy from .monitoring.observed import Observed as Observed
