@@ -164,7 +164,7 @@ class Lesson:
             plan=taught,
             answer=answer,
             reason=reason,
-            numbers=Numbers(numbers, taught, subject, is_example=bool(reason)),
+            numbers=Numbers(numbers, taught, answer, subject, is_example=bool(reason)),
             sources=sources_text(listed_numbers),
             own_plan=own,
             _own_answer=own_answer,

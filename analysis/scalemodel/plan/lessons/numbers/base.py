@@ -12,13 +12,14 @@ from ...plan import Plan
 
 
 class BaseNumbers(SimpleNamespace):
-    """The values by name, with the plan from which the class of each subject derives more."""
+    """The values by name, with the plan and the answer from which the class of each subject derives more."""
 
-    __slots__ = ("_is_example", "_plan", "subject")
+    __slots__ = ("_answer", "_is_example", "_plan", "subject")
 
-    def __init__(self, values: Mapping[str, Any], plan: Plan, subject: str, *, is_example: bool) -> None:
+    def __init__(self, values: Mapping[str, Any], plan: Plan, answer: Any, subject: str, *, is_example: bool) -> None:
         super().__init__(values)
         self._plan = plan
+        self._answer = answer
         self._is_example = is_example
         self.subject = subject
 
