@@ -146,3 +146,17 @@ def test_the_busiest_seconds_of_a_steady_test_are_no_missed_step(seed):
 def test_the_caveats_of_sized_options_name_the_bound(changes, is_doubted):
     caveats = bounded(**TARGET).replace(**changes).compare(sized=True, replicas=[1, 3]).caveats
     assert ("lower bound" in " ".join(caveats)) == is_doubted
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("disk", ["1 TB", "10 GB"])
+def test_a_load_beyond_the_bound_is_not_confirmed_unless_another_target_is_missed(disk):
+    evaluation = Plan.of(
+        workload={"rate": 1000, "peak": 1, "data": "50 GB"},
+        cluster={"nodes": 1, "capacity": 410, "capacity_is_lower_bound": True, "disk": disk},
+        latency={"read": "2 ms"},
+        targets={"read_p99": "50 ms"},
+    ).evaluate()
+    assert not evaluation
+    assert "overloaded" not in str(evaluation)
+    assert ("NOT CONFIRMED" in str(evaluation)) == (disk == "1 TB")

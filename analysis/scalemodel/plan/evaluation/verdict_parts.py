@@ -102,6 +102,8 @@ def lower_bound_text(decision: Decision[Any]) -> str:
 
 def summary_text(decision: Decision[Any], *, uses_medians: bool) -> str:
     """Write the last line: the outcome, the number of situations that decide it, and the remarks that need a search."""
+    if decision.is_only_beyond_bound:
+        return f"NOT CONFIRMED: with the lower bound, {'; '.join(_outcome_clauses(decision))}."
     if decision.holds or decision.missed:
         clauses = _outcome_clauses(decision)
         condition = "with the median inputs, " if uses_medians and decision.missed else ""

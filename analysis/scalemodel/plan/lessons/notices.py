@@ -10,6 +10,7 @@ from ..plan import Plan
 from ..questions import question_of
 from ..questions.answer.result import DoesNotApply
 from ..questions.answer.subject_search import shared_evaluation
+from ..questions.load_tests.wording import settings_text
 from ..wording.text import counted, joined
 
 
@@ -19,19 +20,23 @@ def overload_text(plan: Any, answer: Any) -> str:
         return ""
     if not isinstance(plan, Plan):
         return _system_overload_text(plan)
-    if answer is not None and answer.applies and answer._question == "load-tests":
-        evaluation = answer._analysis.measured_evaluation  # a measurement outranks the planned capacity
-    else:
-        evaluation = shared_evaluation(plan)
+    is_tested = answer is not None and answer.applies and answer._question == "load-tests"
+    evaluation: Any = answer._analysis.measured_evaluation if is_tested else shared_evaluation(plan)
     states = evaluation._decision.states
     loads = {situation: state.utilisation.median for situation, state in states.items() if situation.asked}
     overloaded = [situation for situation, load in loads.items() if 1 < load < math.inf]
     if not overloaded:
         return ""
+    if evaluation.model.design.node.has_lower_bound:  # a node may be far faster than its bound
+        is_said = is_tested and answer.found is not None
+        return "" if is_said else "**Your plan is not confirmed: its load exceeds the lower bound of its capacity.**"
     worst = max(overloaded, key=lambda situation: (situation.lost is None, loads[situation]))
     unit = "partition" if plan.design.placing.is_serverless else "node"
     finding = f"{joined('Your plan is overloaded', worst.when)}: the busiest {unit} needs {format_share(loads[worst])}"
-    return f"**{finding} of its capacity.** Notebook 00 has the options."
+    lines = settings_text(answer._analysis) if is_tested else ""
+    return joined(
+        f"**{finding} of its capacity.**", lines, f"Notebook 00 {'then has' if lines else 'has'} the options."
+    )
 
 
 def _system_overload_text(plan: Any) -> str:

@@ -113,7 +113,9 @@ class ClusterWording:
             return f"{format_share(check.measured.failed)} fail"
         if check.value == math.inf and measure.percentile is not None:
             without_quorum = self.cluster.state(check.situation).without_quorum
-            return "no quorum" if without_quorum > 1 - measure.percentile[1] else OVERLOADED
+            if without_quorum > 1 - measure.percentile[1]:
+                return "no quorum"
+            return "untested" if self._is_beyond_bound(check.situation) else OVERLOADED
         if measure.unit == "share" and not measure.at_least and MIN_SHOWN_SHARE <= (check.value or 0.0) < math.inf:
             return share_text(check.value or 0.0, check.target.limit)
         return measure.text(check.value, digits_near(check.used))
@@ -279,7 +281,15 @@ class ClusterWording:
             return _without_quorum(state.without_quorum)
         if state.bottleneck == POOL:
             return f"the pool is exhausted ({format_share(state.utilisation.median)} utilisation)"
-        return f"the {self._busiest} is overloaded ({format_share(state.utilisation.median)} utilisation)"
+        utilisation = format_share(state.utilisation.median)
+        if self._is_beyond_bound(situation):
+            return f"the {self._busiest} needs {utilisation} of its tested load"
+        return f"the {self._busiest} is overloaded ({utilisation} utilisation)"
+
+    def _is_beyond_bound(self, situation: Situation) -> bool:
+        """Return whether the only sign of an overload is a capacity that is a lower bound."""
+        state = self.cluster.state(situation)
+        return self.cluster.design.node.has_lower_bound and state.bottleneck == CPU and state.utilisation.median >= 1
 
     def sizes(self, fixed: ClusterModel) -> str:
         """Write how the size of a changed cluster differs from today's, or an empty text."""

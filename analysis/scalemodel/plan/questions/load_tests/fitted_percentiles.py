@@ -7,6 +7,7 @@ from typing import NamedTuple
 import numpy as np
 
 from ....display import format_time
+from ....latency import Latency, from_percentiles
 from ....measured import Measurement
 from ....measured.means import MAX_RANGE_RATIO
 from ....units import ms
@@ -159,3 +160,8 @@ def _is_measured(sample: Measurement, share: float) -> bool:
     low, high = percentile_range(sample, share)
     is_rounded_to_ms = math.isclose(high - low, ms) and math.isclose(low / ms % 1, 0.5)  # such as 2.5 to 3.5 ms
     return is_rounded_to_ms or 0 < high <= MAX_MEASURED_RATIO * low
+
+
+def distribution_of(percentiles: Mapping[str, float]) -> Latency:
+    """Return the distribution that a plan makes of some percentiles."""
+    return from_percentiles({PERCENTILES[name]: seconds for name, seconds in percentiles.items()})
