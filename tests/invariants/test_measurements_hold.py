@@ -1,12 +1,15 @@
-"""A plan shows its measurements at the observed design, and a guess does not explain them away at another."""
+"""A plan shows its measurements under the measured conditions, and a guess does not explain them away."""
 
 import itertools
 
 import numpy as np
 import pandas as pd
 import pytest
+from step_tests import saved, step_test
 
 from scalemodel import Plan
+from scalemodel.measured import read
+from scalemodel.plan import fit_plan
 
 RATE = 24_000
 DAYS = pd.date_range("2026-06-01", "2026-12-27", freq="D")
@@ -259,3 +262,100 @@ def test_a_store_in_a_system_keeps_its_imbalance():
     rows = plan.replace(**{"db.nodes": 12}).evaluate().resources.to_rows()
     cpu = next(row["utilisation"] for row in rows if (row["component"], row["resource"]) == ("db", "CPU"))
     assert cpu == pytest.approx(0.8, abs=0.005)
+
+
+def assert_reproduces(plan, log, limit, sides):
+    """At the tested limit, the CPU is full. At a low load, the requests are as fast as in the test."""
+    model = plan.evaluate().model
+    requests = model.workload.load.mean() / plan.value("rate")  # those of consumer groups come on top
+    assert model.under(requests * limit).resources["CPU"] == pytest.approx(1, abs=0.03)
+    quiet = model.under(requests * limit / 6)
+    measured = log.query("concurrency <= 4")["latency_ms"] / 1000
+    for side, share in itertools.product(sides, (0.5, 0.99)):
+        assert getattr(quiet, side).quantile(share) == pytest.approx(measured.quantile(share), rel=0.2), (side, share)
+
+
+TESTED_STORES = (*SHARDED_STORES, "opensearch", "postgresql", "mysql", "aurora", "etcd")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("system", "seed"),
+    [
+        pytest.param(
+            system, seed, marks=() if seed == 0 and system in ("elasticsearch", "kafka") else pytest.mark.weekly
+        )
+        for system in TESTED_STORES
+        for seed in (0, 1)
+    ],
+)
+def test_the_tested_cluster_has_the_tested_limit_and_latency(system, seed, tmp_path):
+    random = np.random.default_rng([seed, TESTED_STORES.index(system)])
+    nodes = 3 if system in ("postgresql", "mysql", "aurora", "etcd") else int(random.choice([6, 12]))
+    mix = {"groups": int(random.integers(1, 4))} if system in LOGS else {"read_fraction": random.choice([0.3, 0.7])}
+    log = step_test(5000, mix.get("read_fraction"), requests=8000, seed=seed)  # enough for a p99 of each side
+    plan = Plan.of(
+        system=system,
+        workload={"rate": 1000, "peak": 1, **mix},
+        cluster={"nodes": nodes, "zones": 3} | ({} if system == "spanner" else {"capacity": 50_000}),
+        placement={"partitions": 2 * nodes} if system in PARTITIONED_STORES and seed == 0 else {},
+    )
+    answer = plan.load_tests(saved(log, tmp_path), tested=nodes)
+    sustained = answer.found.load.sustained[0].value
+    assert sustained == pytest.approx(5000, rel=0.1)
+    assert_reproduces(answer._analysis.measured_plan, log, sustained, ("reads", "writes"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("nodes", "read_fraction", "operations"),
+    [
+        (3, None, 3),
+        *(
+            pytest.param(*case, marks=pytest.mark.weekly)
+            for case in [
+                (1, 0.7, 1),
+                (3, None, 2.2),
+                (3, None, 1.4),
+                (3, 0.7, 2.3),
+                (6, 0.7, 3),
+                (6, 0.7, 1.6),
+                (5, None, 5),
+            ]
+        ),
+    ],
+)
+def test_a_fitted_plan_has_the_tested_limit_and_latency(nodes, read_fraction, operations, tmp_path):
+    log = step_test(5000, read_fraction)
+    fitted = fit_plan(read(saved(log, tmp_path)), nodes=nodes, operations=operations)
+    plan = fitted.plan.replace(rate=1000, peak=1, capacity=fitted.capacity.estimate.value)
+    assert_reproduces(plan, log, fitted.load.sustained[0].value, ("reads", "writes"))
+    assert "Check --operations" not in fitted.to_toml()
+
+
+@pytest.mark.parametrize("seed", [*range(6), *(pytest.param(n, marks=pytest.mark.weekly) for n in range(6, 60))])
+def test_the_fullest_listed_disk_holds_its_load(seed, tmp_path):
+    random = np.random.default_rng(seed)
+    lines = []
+    loads = []
+    replica_sizes = []
+    for region in ("us-east-1", "eu-west-1")[: random.integers(1, 3)]:
+        nodes = random.choice([3, 6, 9])
+        copies = random.integers(1, 4)
+        sizes = (random.uniform(200, 700) * random.uniform(0.9, 1.1, nodes)).round(1)
+        lines += [f"Datacenter: {region}", "--  Address  Load  Tokens  Owns (effective)  Host ID  Rack"]
+        for node, size in enumerate(sizes):
+            name = f"10.0.{len(loads)}.1"
+            lines.append(f"UN  {name}  {size} GiB  16  {copies / nodes:.1%}  id-{name}  rack{node % 3}")
+            loads.append(size * 2**30)
+        replica_sizes.append(sizes.sum() * 2**30 / copies)
+    (tmp_path / "status.txt").write_text("\n".join(lines), encoding="utf-8")
+    stale = random.uniform(0.2, 0.9) * min(replica_sizes)
+    sizes = [{}, {"data": stale}, {"objects": 10**9}, {"objects": int(stale / 2000), "object_bytes": 1000}]
+    sizes += [{"data_history": data_history(stale)}, {"read_fraction": 0.5, "retention": 3600}]
+    plan = Plan.of(
+        system=random.choice(["cassandra", "scylladb"]),
+        workload={"rate": 5000} | sizes[seed % len(sizes)],
+        cluster={"from": tmp_path / "status.txt", "capacity": 20_000, "disk": "1 TB"},
+    )
+    assert plan.evaluate().model.largest_node == pytest.approx(max(loads), rel=0.001)

@@ -13,6 +13,7 @@ from scalemodel.plan.cluster_model.state.state import Model
 
 WORKLOAD = {"rate": 5000, "peak": 1, "read_fraction": 0.8, "data": "450 GB"}
 REGIONS = ("us-east-1", "eu-west-1")
+GIB_OF_DISK = 2**30 / 500e9
 
 each_form = pytest.mark.parametrize("form", ["status", "ring"])
 
@@ -155,7 +156,7 @@ def test_the_sum_of_owns_is_the_default_of_the_replicas(tmp_path, form, owns, ex
 def test_two_listed_replicas_lose_their_quorum_with_a_node(tmp_path):
     plan = plan_of(listing(tmp_path, {"dc1": ["50.00%"] * 4}, "ring"), targets={"tolerate": "node", "disk": "100%"})
     assert not plan.evaluate().holds
-    assert plan.replace(replicas=3).evaluate().holds
+    assert plan.replace(replicas=3, data="450 GB").evaluate().holds
 
 
 @each_form
@@ -180,6 +181,8 @@ def test_a_nearly_empty_cluster_shows_neither_replicas_nor_data(tmp_path, form):
 @pytest.mark.parametrize("owns", ["50.0%", "?"])
 def test_the_fullest_disk_follows_the_load(tmp_path, form, owns):
     plan = plan_of(listing(tmp_path, {"dc1": [owns] * 6}, form, ["840 GiB"] * 3 + ["360 GiB"] * 3))
+    assert fullest_disk(plan) == pytest.approx(840 * GIB_OF_DISK, rel=1e-3)
+    plan = plan.replace(data="450 GB")
     assert fullest_disk(plan) == pytest.approx(0.45 * 1.4, rel=1e-3)
     assert fullest_disk(plan.replace(nodes=12)) == pytest.approx(0.225 * 1.4, rel=0.1)
 
@@ -191,16 +194,16 @@ def test_requests_follow_the_keys_and_data_follows_the_load(tmp_path, form):
     answer = plan.load_balance()
     assert answer.busy[0] == pytest.approx(answer.busy[-1], rel=0.01)
     assert answer.fullest_to_mean == pytest.approx(1.4)
-    assert plan.moving_data().fullest_disk == pytest.approx(0.45 * 1.4)
+    assert plan.moving_data().fullest_disk == pytest.approx(840 * GIB_OF_DISK)
 
 
 def test_an_observed_disk_is_that_of_the_fullest_listed_node(tmp_path):
     source = listing(tmp_path, {"dc1": ["50.0%"] * 6}, loads=["400 GiB"] * 3 + ["200 GiB"] * 3)
     cluster = {"from": source, "capacity": 20_000, "disk": "500 GB"}
     plan = Plan.of(
-        system="cassandra", workload={"rate": 100}, cluster=cluster, observed={"rate": 100, "disk": "400 GB"}
+        system="cassandra", workload={"rate": 100}, cluster=cluster, observed={"rate": 100, "disk": "450 GB"}
     )
-    assert fullest_disk(plan) == pytest.approx(0.8)
+    assert fullest_disk(plan) == pytest.approx(0.9)
 
 
 def init_from(tmp_path, source, *options):
@@ -276,12 +279,12 @@ def test_an_rf_without_a_system_follows_the_tool_of_the_listing(tmp_path, form):
 @each_form
 def test_nodes_with_an_unknown_load_do_not_make_a_cluster_empty(tmp_path, form):
     plan = plan_of(listing(tmp_path, {"dc1": ["66.7%"] * 3}, form, ["400 GiB", "?", "?"]))
-    assert (replicas_of(plan), fullest_disk(plan)) == ([2], pytest.approx(0.6, rel=0.01))
+    assert (replicas_of(plan), fullest_disk(plan)) == ([2], pytest.approx(400 * GIB_OF_DISK, rel=0.01))
 
 
 def test_a_stale_load_does_not_fill_the_other_disks(tmp_path):
     plan = plan_of(listing(tmp_path, {"dc1": ["50.0%"] * 6}, loads=["400 GiB"] * 5 + ["2 GiB"]))
-    assert fullest_disk(plan) == pytest.approx(0.45, rel=0.01)
+    assert fullest_disk(plan) == pytest.approx(400 * GIB_OF_DISK, rel=0.01)
 
 
 @pytest.mark.slow

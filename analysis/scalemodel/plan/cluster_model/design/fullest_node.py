@@ -1,5 +1,7 @@
 """The data on the fullest node. It follows a listed `Load`, which wide partitions make more uneven than the tokens."""
 
+from collections.abc import Iterator
+
 import numpy as np
 
 from ...._base.arrays import Floats
@@ -11,7 +13,21 @@ from .imbalance import listed_shares
 
 def has_listed_bytes(design: Design) -> bool:
     """Return whether a listing shows how unevenly the nodes of a design are filled."""
-    return design.listing is not None and any(design.listing._stored_bytes) and not design.placing.hosted
+    listing = design.listing
+    return (
+        listing is not None and listing._has_uneven_bytes and any(listing._stored_bytes) and not design.placing.hosted
+    )
+
+
+def load_factors(design: Design) -> list[float]:
+    """Return the bytes on the disks of each region as a multiple of the plan's data, which a `Load` can exceed."""
+    highest = max(design._load_factors.values(), default=1.0)
+    return [design._load_factors.get(region, highest) for region in design.held]
+
+
+def mean_load_factor(design: Design) -> float:
+    """Return the bytes on all disks as a multiple of the plan's data."""
+    return float(np.average(load_factors(design), weights=list(design.held.values()))) if design._load_factors else 1.0
 
 
 def fullest_data_share(design: Design) -> float:
@@ -20,24 +36,31 @@ def fullest_data_share(design: Design) -> float:
     Each region keeps the total of its replicas. With other nodes, the fullest still exceeds its share of the keys by
     the listed factor, because a wide partition is not split.
     """
+    if not has_listed_bytes(design) and len(design._load_factors) < 2:
+        return fullest(design.tables)
+    shares = zip(_fullest_shares(design), load_factors(design), strict=True)
+    return float(max(share * factor for share, factor in shares)) / mean_load_factor(design)
+
+
+def _fullest_shares(design: Design) -> Iterator[float]:
+    """Yield the share of the plan's data that is on the fullest node of each region."""
     tables = design.tables
+    regional_shares = [tables.held[tables.nodes.region == i] / tables.held.sum() for i in range(len(design.held))]
     listing = design.listing
     if listing is None or not has_listed_bytes(design):
-        return fullest(tables)
+        yield from (shares.max() for shares in regional_shares)
+        return
     region_ends = np.cumsum(list(map(sum, listing.sizes)))[:-1]
     listed_bytes = np.split(np.array(listing._stored_bytes), region_ends)
     listed_keys = None if design.listed else np.split(_key_shares(design, listing), region_ends)
-    fullest_shares = []
-    for region, stored_bytes in enumerate(listed_bytes):
-        shares = tables.held[tables.nodes.region == region] / tables.held.sum()
+    for region, (shares, stored_bytes) in enumerate(zip(regional_shares, listed_bytes, strict=True)):
         if stored_bytes.any() and listed_keys is None:
-            fullest_shares.append(shares.mean() * _peak_to_mean(stored_bytes))
+            yield shares.mean() * _peak_to_mean(stored_bytes)
         elif stored_bytes.any() and listed_keys is not None and listed_keys[region].any():
             factor = _peak_to_mean(stored_bytes) / _peak_to_mean(listed_keys[region])
-            fullest_shares.append(np.clip(factor * shares.max(), shares.mean(), shares.sum()))
+            yield np.clip(factor * shares.max(), shares.mean(), shares.sum())
         else:
-            fullest_shares.append(shares.max())
-    return float(max(fullest_shares))
+            yield shares.max()
 
 
 def _key_shares(design: Design, listing: Listing) -> Floats:

@@ -22,11 +22,11 @@ from .resources import (
     DISK_SPACE,
     MEMORY,
     STATIC_QUOTAS,
+    disk_bytes,
     missing_resource_keys,
     nodes_if_even,
     quota_amounts,
     quota_uses,
-    stored_bytes,
 )
 
 
@@ -119,7 +119,7 @@ class Footprint:
     @property
     def disks(self) -> float | None:
         """The number of disks that all replicas fill; None if the data size or disk size is unknown."""
-        total_bytes = stored_bytes(self.design, self.workload)
+        total_bytes = disk_bytes(self.design, self.workload)
         disk = self.design.disk
         return None if total_bytes is None or disk is None else total_bytes / (disk * self.design.placing.usable_share)
 
@@ -145,7 +145,7 @@ class Footprint:
     @property
     def largest_node(self) -> float | None:
         """Bytes on the fullest node at the last one-off event; None if unknown."""
-        total_bytes = stored_bytes(self.design, self.workload)
+        total_bytes = disk_bytes(self.design, self.workload)
         return None if total_bytes is None else total_bytes * self._fullest_share * self.workload.data_growth
 
     @cached_property
