@@ -19,6 +19,7 @@ from ._base.arrays import Ints, Words
 from ._base.keys import KEY_TYPES_MESSAGE, key_column
 from ._base.texts import Texts, without
 from ._kernels import hashing as kernels
+from ._kernels import partition_hashes
 from .errors import InputError, InputTypeError
 
 __all__ = ["ALGORITHMS", "Algorithm", "Prepared", "hash_keys", "key_bytes", "prepare"]
@@ -35,7 +36,7 @@ _SURROGATE = re.compile(r"[\ud800-\udfff]")
 class Prepared(NamedTuple):
     """Keys converted for the kernels, so that they can be hashed repeatedly."""
 
-    found: Integers | KeyBytes
+    found: Integers | Ints | KeyBytes | Texts
     """The converted keys: 64-bit integers, or a buffer of bytes with the offset of each key."""
 
 
@@ -53,7 +54,17 @@ ALGORITHMS = {
     "murmur3_32": Algorithm(kernels.murmur3_32_keys, seed_bits=32),
     "murmur3_128": Algorithm(kernels.murmur3_128_keys, seed_bits=32),
     "murmur3_cassandra": Algorithm(kernels.murmur3_cassandra_keys),
+    "murmur3_spark": Algorithm(partition_hashes.murmur3_spark_keys, seed_bits=32),
+    "murmur3_utf16": Algorithm(partition_hashes.murmur3_utf16_keys),
+    "murmur2_32": Algorithm(partition_hashes.murmur2_32_keys, seed_bits=32),
+    "fnv1a_32": Algorithm(partition_hashes.fnv1a_32_keys),
     "fnv1a_64": Algorithm(kernels.fnv1a_64_keys),
+    "fnv1a_twemproxy": Algorithm(partition_hashes.fnv1a_twemproxy_keys),
+    "lookup3_postgresql": Algorithm(
+        partition_hashes.lookup3_postgresql_keys, partition_hashes.lookup3_postgresql_u64_keys, seed_bits=64
+    ),
+    "sdbm": Algorithm(partition_hashes.sdbm_keys),
+    "crc32": Algorithm(partition_hashes.crc32_keys),
     "crc16_redis": Algorithm(kernels.crc16_keys),
     "md5": Algorithm(kernels.md5_keys),
     "fmix64": Algorithm(None, kernels.fmix64_u64_keys),
@@ -79,7 +90,15 @@ def hash_keys(keys: Keys, algorithm: str = "xxh64", seed: int = 0) -> Words:
         ``murmur3_32``            MurmurHash3_x86_32, zero-extended                           32 bits
         ``murmur3_128``           first half of MurmurHash3_x64_128                           32 bits
         ``murmur3_cassandra``     token of Murmur3Partitioner; ``.view("int64")`` shows it    none
+        ``murmur3_spark``         Spark's ``hash``, which has the seed 42, zero-extended      32 bits
+        ``murmur3_utf16``         ``murmur3_32`` of a text as UTF-16LE, as in Elasticsearch   none
+        ``murmur2_32``            MurmurHash2; Kafka has the seed 0x9747B28C                  32 bits
+        ``fnv1a_32``              32-bit FNV-1a                                               none
         ``fnv1a_64``              64-bit FNV-1a                                               none
+        ``fnv1a_twemproxy``       twemproxy's ``fnv1a_64``, which has only 32 bits            none
+        ``lookup3_postgresql``    ``hashtextextended``, or ``hashint8extended`` of integers   64 bits
+        ``sdbm``                  32-bit sdbm, as in HAProxy                                  none
+        ``crc32``                 CRC32, as in zlib                                           none
         ``crc16_redis``           CRC16-XMODEM, 0 to 65535; Redis Cluster's slot is % 16384   none
         ``md5``                   first 8 bytes of the digest, little-endian                  none
         ``fmix64``                finaliser of murmur3, integers only                         none
@@ -175,7 +194,21 @@ def prepare(keys: Keys) -> Any:
     >>> hash_keys(keys, seed=1).tolist() == hash_keys(["user:1", "user:2"], seed=1).tolist()
     True
     """
-    return Prepared(_integers_or_bytes(keys))
+    return Prepared(_without_separators(_with_signs(keys)))
+
+
+def integers_as_text(keys: Keys) -> Any:
+    """Prepare keys for one hashing, with integers as the decimal text that a client sends.
+
+    Examples
+    --------
+    >>> hash_keys(integers_as_text([42, -1])).tolist() == hash_keys(["42", "-1"]).tolist()
+    True
+    """
+    converted_keys = _with_signs(keys, long_integers_as_text=True)
+    if isinstance(converted_keys, np.ndarray):
+        return Prepared(_arrow_bytes(pa.array(converted_keys).cast(pa.large_string())))
+    return Prepared(converted_keys)
 
 
 def _seed_arguments(seed: int, algorithm: str, bits: int) -> tuple[np.uint64, ...]:
@@ -191,7 +224,10 @@ def _seed_arguments(seed: int, algorithm: str, bits: int) -> tuple[np.uint64, ..
 
 def _integers_or_bytes(keys: Keys) -> Integers | KeyBytes:
     """Convert keys of any type to one of the two forms that all kernels take."""
-    converted_keys = _converted(keys)
+    return _without_separators(_converted(keys))
+
+
+def _without_separators[Other](converted_keys: Other | Texts) -> Other | KeyBytes:
     if isinstance(converted_keys, Texts):
         return _read_only_bytes(*without(converted_keys.separator, converted_keys.data, converted_keys.offsets))
     return converted_keys
@@ -199,6 +235,12 @@ def _integers_or_bytes(keys: Keys) -> Integers | KeyBytes:
 
 def _converted(keys: Keys) -> Integers | KeyBytes | Texts:
     """Convert keys, but leave the separators between Python's texts."""
+    converted_keys = _with_signs(keys)
+    return converted_keys.view(np.uint64) if isinstance(converted_keys, np.ndarray) else converted_keys
+
+
+def _with_signs(keys: Keys, *, long_integers_as_text: bool = False) -> Integers | Ints | KeyBytes | Texts:
+    """Convert keys, but keep signed integers signed. Integers are long if no 64-bit type holds them all."""
     if isinstance(keys, Prepared):
         return keys.found
     if isinstance(keys, (bytearray, memoryview)):  # a single key, although it is a sequence of integers
@@ -208,10 +250,12 @@ def _converted(keys: Keys) -> Integers | KeyBytes | Texts:
         return column
     if isinstance(column, np.ndarray):
         words = column.astype(np.int64 if column.dtype.kind == "i" else np.uint64, order="C", copy=False)
-        return _read_only_view(words.view(np.uint64))
+        return _read_only_view(words)
     if not isinstance(column, Sequence):
         return _arrow_bytes(column)
     if isinstance(column[0], int):
+        if long_integers_as_text:
+            return _with_signs([str(key) for key in column])
         if min(column) < -(2**63) or max(column) >= 2**64:
             raise InputError(f"keys must be integers from -2**63 to 2**64 - 1 (got {min(column)} to {max(column)})")
         return _read_only_view(np.array([key % 2**64 for key in column], np.uint64))

@@ -42,6 +42,7 @@ UNSEEDED = {
     "murmur3_cassandra": reference.murmur3_cassandra,
     "fnv1a_64": reference.fnv1a_64,
     "crc16_redis": lambda key: binascii.crc_hqx(key, 0),
+    "crc32": binascii.crc32,
     "md5": md5,
 }
 ORACLES = {name: lambda key, of=of: of(key, 0) for name, (_, of) in SEEDED.items()} | UNSEEDED
@@ -497,8 +498,10 @@ def test_mixers_refuse_text(algorithm, keys):
 
 @pytest.mark.parametrize("algorithm", ALGORITHMS)
 def test_seeds(algorithm):
-    if algorithm in SEEDED:
-        highest = SEEDED[algorithm][0] - 1
+    seed_counts = {name: count for name, (count, _) in SEEDED.items()}
+    seed_counts |= {"murmur2_32": 2**32, "murmur3_spark": 2**32, "lookup3_postgresql": 2**64}
+    if algorithm in seed_counts:
+        highest = seed_counts[algorithm] - 1
         assert len({hash_keys([1], algorithm, seed)[0] for seed in (0, 1, highest)}) == 3
         for seed in (-1, highest + 1):
             with pytest.raises(ValueError, match=rf"seed of {algorithm} must be from 0 to 2\*\*.*got {seed}"):

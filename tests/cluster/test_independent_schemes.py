@@ -6,7 +6,7 @@ import pytest
 from scalemodel.cluster.independent import independent_ranges
 from scalemodel.placement import build
 from scalemodel.plan import Plan
-from scalemodel.stores.tables import INDEPENDENT_SCHEMES
+from scalemodel.stores.tables import INDEPENDENT_SCHEMES, REMAINDER_SCHEMES
 from scalemodel.topology import Topology
 
 RATE = 60_000
@@ -52,7 +52,7 @@ def test_a_failure_is_just_above_the_closed_form(nodes, zones, reads, heirs, exc
 
 
 @pytest.mark.weekly(unless=["rendezvous"])
-@pytest.mark.parametrize("scheme", INDEPENDENT_SCHEMES)
+@pytest.mark.parametrize("scheme", INDEPENDENT_SCHEMES + REMAINDER_SCHEMES)
 def test_a_plan_agrees_with_the_replicas_of_its_scheme(scheme):
     for nodes, zones, copies, reads in [(12, 1, 3, 2), (24, 3, 3, 2), (24, 1, 2, 1)]:
         placement = build(scheme, Topology.grid(nodes, zones=zones))

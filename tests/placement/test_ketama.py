@@ -131,10 +131,10 @@ def test_a_server_of_little_weight_has_no_point():
     assert ring.counts.tolist() == [216, 260, 0]
     assert ring.ownership()[2] == 0
     assert set(ring.replicas(USERS, 2).ravel().tolist()) == {0, 1}
-    with pytest.raises(ValueError, match=r"3 replicas need 3 domains with points on the ring \(got 2\)"):
+    with pytest.raises(ValueError, match=r"3 replicas need 3 domains that get keys \(got 2\)"):
         ring.replicas(USERS, 3)
     zones = Topology(ring.nodes, ring.topology.weights, {"zone": ["x", "x", "y"]})
-    with pytest.raises(ValueError, match=r"2 replicas need 2 domains with points on the ring \(got 1\)"):
+    with pytest.raises(ValueError, match=r"2 replicas need 2 domains that get keys \(got 1\)"):
         Ketama(zones).ownership(2, "zone")
 
 

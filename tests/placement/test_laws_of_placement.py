@@ -2,6 +2,7 @@
 
 import json
 from functools import partial
+from inspect import signature
 from itertools import pairwise, product
 from uuid import UUID
 
@@ -65,6 +66,18 @@ SCHEMES = {  # how to build each, and other values of its arguments
     ),
     "redis": (pl.RedisSlots, WEIGHTED),
     "copysets": (partial(pl.Copysets, replicas=1), {"backup": Refused("x", "tiered")}),
+    "modulo": (pl.ModuloHash, {}),
+    "kafka": (pl.KafkaPartitioner, {}),
+    "librdkafka": (pl.LibrdkafkaPartitioner, {}),
+    "sarama": (pl.SaramaPartitioner, {}),
+    "elasticsearch": (pl.ElasticsearchRouting, {"routing_shards": 6}),
+    "spark": (pl.SparkPartitioner, {}),
+    "postgresql": (pl.PostgreSQLPartitioner, {}),
+    "nginx": (pl.NginxHash, WEIGHTED | {"consistent": True, "seed": Refused(1, "only for its ring")}),
+    "nginx's ring": (partial(pl.NginxHash, consistent=True), WEIGHTED),
+    "haproxy": (pl.HAProxyHash, WEIGHTED | {"consistent": True}),
+    "HAProxy's ring": (partial(pl.HAProxyHash, consistent=True), WEIGHTED),
+    "twemproxy": (pl.Twemproxy, WEIGHTED),
     "tablets": (
         partial(TabletPlacement, tablets=TABLETS),
         WEIGHTED | {"replicas": 2, "by": "bytes", "seed": Refused(1, "seed of the tablets")},
@@ -162,7 +175,9 @@ def test_units_of_size_and_load(name, seed):
 
 
 # Exception: the other schemes number their nodes, or let them take turns, as their originals do.
-@pytest.mark.parametrize("name", ["ring", "ketama", "rendezvous", "multiprobe", "cassandra", "bounded"])
+@pytest.mark.parametrize(
+    "name", ["ring", "ketama", "rendezvous", "multiprobe", "cassandra", "bounded", "nginx's ring", "twemproxy"]
+)
 def test_the_order_of_nodes(name):
     scheme, _ = SCHEMES[name]
     assert owners(scheme(NAMES)) == owners(scheme(NAMES[::-1]))
@@ -300,7 +315,9 @@ def test_a_join_moves_the_smaller_table():
 @for_every_scheme
 def test_ownership_is_the_share_of_looked_up_keys(scheme, seed):
     placement = scheme(round_draws(seed)(2, 10))
-    shares = np.bincount(placement.lookup(KEYS), minlength=len(placement.nodes)) / len(KEYS)
+    # Exception: twemproxy's hash hardly spreads keys that differ only at their end, as its recorded answers show.
+    keys = [key[::-1] for key in KEYS] if scheme is pl.Twemproxy else KEYS
+    shares = np.bincount(placement.lookup(keys), minlength=len(placement.nodes)) / len(KEYS)
     assert shares == pytest.approx(placement.ownership(), abs=4 * np.sqrt(shares.max() / len(KEYS)))
     assert_same(placement.replicas(KEYS, 1), placement.lookup(KEYS))
 
@@ -412,7 +429,8 @@ def test_a_custom_client_that_asks_a_scheme_is_that_scheme():
 @pytest.mark.parametrize("name", SCHEMES)
 def test_arguments_of_schemes_count(name):
     scheme, other_values = SCHEMES[name]
-    assert_arguments_count(lambda **options: scheme(SIX, **options).lookup(KEYS), {}, {"seed": 1} | other_values)
+    seed = {"seed": 1} if "seed" in signature(scheme).parameters else {}
+    assert_arguments_count(lambda **options: scheme(SIX, **options).lookup(KEYS), {}, seed | other_values)
 
 
 BALANCE_OPTIONS = {"replicas": 3, "spread": "zone", "sizes": range(100), "capacity": WEIGHTS}

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from reference import placement as reference
-from schemes import SCHEMES
+from schemes import PROGRAMS, SCHEMES
 
 import scalemodel.placement
 from scalemodel.placement import CassandraRing, HashRing, Topology, balance, movement, restore
@@ -64,7 +64,8 @@ def named(placement, positions):
 
 
 def test_every_public_scheme_has_a_row():
-    assert {type(row.make(2)) for row in SCHEMES.values()} == set(scalemodel.placement.SCHEMES.values())
+    classes = {kind for name, kind in scalemodel.placement.SCHEMES.items() if name not in PROGRAMS}
+    assert {type(row.make(2)) for row in SCHEMES.values()} == classes
 
 
 # --- the twin ---------------------------------------------------------------------------------------------------------

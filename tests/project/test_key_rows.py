@@ -11,10 +11,11 @@ import write_schemes
 from key_tables.rows import COMMENTS, EXAMPLE, MEANINGS
 from key_tables.schemes import option_rows
 from key_tables.system import AS_FOR_A_CLUSTER, AS_FOR_A_COMPONENT, TABLES_OF_A_CLUSTER
+from schemes import PLAN_SCHEMES
 from write_keys import PAGE
 
 from scalemodel.errors import BAD_INPUT
-from scalemodel.placement import SCHEMES, PartitionTable, scheme_options
+from scalemodel.placement import PartitionTable, scheme_options
 from scalemodel.plan import Plan
 from scalemodel.plan.file.schema import SCHEMA
 from scalemodel.plan.file.tables.amounts import KEY_AMOUNTS
@@ -274,7 +275,7 @@ def test_a_queue_takes_the_keys_of_its_system(system):
     assert_takes_only_its_rows(plan, "queues.NAME.", "Queues", system)
 
 
-@pytest.mark.parametrize("scheme", SCHEMES)
+@pytest.mark.parametrize("scheme", PLAN_SCHEMES)
 def test_a_scheme_takes_the_options_of_its_rows(scheme):
     rows = {row.key: row for row in option_rows(scheme)}
     page = write_schemes.PAGE.read_text(encoding="utf-8")
@@ -286,7 +287,10 @@ def test_a_scheme_takes_the_options_of_its_rows(scheme):
         values = re.findall(r"`(\w+)`", row.value) or [value_for(row)]
         if option == "table":
             values = [PartitionTable(3, partitions=3).state()["table"]]
+        if option == "consistent":
+            values = [True, False]
         context = {"placement.partitions": 3} if option == "table" else {}
+        context |= {"placement.consistent": True} if "consistent" in rows else {}
         assert [refusal(plan, context | {f"placement.{option}": value}) for value in values] == [""] * len(values)
     # `more` is the name of the keyword arguments that some schemes inherit.
     for option in {*scheme_options(scheme)} - {*rows, *PlacementTable.model_fields, "more"}:

@@ -111,11 +111,11 @@ def _placements() -> list[tuple[str, Any]]:
     from scalemodel.topology import Topology
 
     nodes = Topology(["a-1", "a-2", "b-1", "b-2"], weights=[1, 1, 1, 1], places={"zone": ["a", "a", "b", "b"]})
-    small = {"num_tokens": 4, "partitions": 64, "table_size": 251}
+    small = {"num_tokens": 4, "partitions": 64, "table_size": 251, "seed": 3, "consistent": True}
     found = []
     for name in SCHEMES:
         options = {option: small[option] for option in scheme_options(name) if option in small}
-        first = build(name, nodes, seed=3, **options)
+        first = build(name, nodes, **options)
         found += [(name, first), (f"{name}, grown", first.add("b-3", zone="b"))]
     return found
 

@@ -2,10 +2,10 @@
 
 import numpy as np
 import pytest
+from schemes import PLAN_SCHEMES
 
 from scalemodel import Plan
 from scalemodel.placement import balance
-from scalemodel.placement.schemes import SCHEMES
 from scalemodel.plan.cluster_model.design import imbalance
 from scalemodel.plan.cluster_model.state.state import Model
 from scalemodel.plan.questions.ring import typical_ring
@@ -26,7 +26,9 @@ OPTIONS = [
     ("ring", {"vnodes": 4}),
     ("ring", {"hash": "murmur2"}),
     ("copysets", {"scatter_width": 2}),
-    *((scheme, {}) for scheme in SCHEMES),
+    ("nginx", {"consistent": True}),
+    ("haproxy", {"consistent": True}),
+    *((scheme, {}) for scheme in PLAN_SCHEMES),
 ]
 
 
@@ -70,6 +72,19 @@ def test_the_verdict_has_the_balance_of_its_scheme(scheme, options, nodes, zones
         assert min(ratios) < excess_ratio(plan) < max(ratios)
     else:
         assert excess_ratio(plan) == pytest.approx(ratio_of(placement), rel=0.05)
+
+
+def test_the_ring_of_haproxy_is_less_even_than_that_of_nginx():
+    haproxy, nginx = (placed(20, scheme=name, consistent=True, replicas=1) for name in ("haproxy", "nginx"))
+    assert excess_ratio(haproxy) == pytest.approx(balance(haproxy.design.placement).peak_to_mean, rel=0.01)
+    assert excess_ratio(haproxy) > excess_ratio(nginx) > 1.1
+    assert excess_ratio(placed(20, scheme="haproxy", replicas=1)) == pytest.approx(1, rel=0.01)
+
+
+@pytest.mark.parametrize("scheme", ["kafka", "Elasticsearch"])
+def test_a_plan_refuses_a_scheme_that_chooses_partitions(scheme):
+    with pytest.raises(ValueError, match=r"remove it and set placement\.partitions"):
+        placed(6, scheme=scheme, partitions=12)
 
 
 def test_four_tokens_add_a_ninth_to_the_load_and_the_disk():

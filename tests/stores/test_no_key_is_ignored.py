@@ -4,9 +4,10 @@ from datetime import date, timedelta
 from functools import cache
 
 import pytest
+from schemes import PLAN_SCHEMES
 from write_keys import NEUTRAL_OPTIONS, READERS
 
-from scalemodel.placement.schemes import SCHEMES, scheme_options
+from scalemodel.placement.schemes import scheme_options
 from scalemodel.plan import Plan, export
 from scalemodel.plan.file.tables.cluster_tables import PlanTables
 from scalemodel.plan.file.tables.errors import models_in
@@ -173,6 +174,7 @@ CHANGES = {
     "placement.vnodes": (4, scheme("ring")),
     "placement.hash": ("murmur2", scheme("ring"), key_owners),
     "placement.mode": ("md5", scheme("ketama"), key_owners),
+    "placement.consistent": (True, scheme("haproxy")),
     "placement.partitions": (5,),
     "placement.ranges": ([[[0, 9999]], [[10_000, 12_999]], [[13_000, 16_383]]], THREE_NODES | scheme("redis")),
     "placement.capacity": (100, scheme("anchor"), key_owners),
@@ -333,7 +335,7 @@ def of_small_plan(answer):
 
 
 def test_every_key_and_every_option_of_a_scheme_is_tried():
-    keys = {f"placement.{option}" for name in SCHEMES for option in scheme_options(name)}
+    keys = {f"placement.{option}" for name in PLAN_SCHEMES for option in scheme_options(name)}
     keys -= {f"placement.{option}" for option in REFUSED_OPTIONS}
     keys.remove("placement.more")  # the name of the keyword arguments that some schemes inherit
     for table, field in PlanTables.model_fields.items():

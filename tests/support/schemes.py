@@ -15,7 +15,7 @@ from reference import placement as reference
 from reference import redis_slots as redis
 from reference.hashing import fnv1a_64, splitmix64
 
-from scalemodel.hashing import key_bytes
+from scalemodel.hashing import integers_as_text, key_bytes
 from scalemodel.placement import (
     AnchorHash,
     BinomialHash,
@@ -31,6 +31,7 @@ from scalemodel.placement import (
     Ketama,
     Maglev,
     MementoHash,
+    ModuloHash,
     MultiProbe,
     PartitionTable,
     Placement,
@@ -38,6 +39,7 @@ from scalemodel.placement import (
     RedisSlots,
     Rendezvous,
 )
+from scalemodel.placement import schemes as placement_schemes
 
 
 @dataclass(frozen=True)
@@ -139,6 +141,10 @@ SMALL = {"partitions": 101, "vnodes": 20}
 TABLE = {"monotone": False, "steady_lists": False}
 
 
+def modulo(placement: ModuloHash) -> Callable[[int], Iterator[int]]:
+    return lambda key: reference.hashed_again(key, lambda again: again % len(placement.nodes))
+
+
 def jumpback(placement: JumpBackHash) -> Callable[[int], Iterator[int]]:
     lookup = partial(engines.jumpback, n=len(placement.nodes), variant=placement.variant)
     return lambda key: reference.hashed_again(key, lookup)
@@ -168,7 +174,7 @@ def ketama(placement: Ketama) -> Callable[[int], Iterator[int]]:
 def ketama_hashes(placement: Ketama, keys: Any, hashed: bool) -> list[int]:
     if hashed:
         return [int(key) for key in keys]
-    data, offsets = key_bytes(keys)
+    data, offsets = key_bytes(integers_as_text(keys))
     texts = [data[offsets[i] : offsets[i + 1]].tobytes() for i in range(len(keys))]
     return [libmemcached.hash_of_key(text, placement.mode) << 32 for text in texts]
 
@@ -214,6 +220,11 @@ def cassandra_ring(placement: CassandraRing) -> Callable[[int], Iterator[int]]:
 
 BUCKETS = {"weighted": False, "any_may_leave": False, "steady_lists": False}
 STATEFUL = {"weighted": False, "steady_lists": False}
+
+PLAN_SCHEMES = [name for name in placement_schemes.SCHEMES if not placement_schemes.chooses_partitions(name)]
+
+PROGRAMS = ["kafka", "librdkafka", "sarama", "elasticsearch", "spark", "postgresql", "nginx", "haproxy", "twemproxy"]
+"""The schemes without a row, whose twins are the recorded answers of the real programs."""
 
 SCHEMES = {
     "ring": Scheme(partial(HashRing, vnodes=16), ring),
@@ -269,5 +280,6 @@ SCHEMES = {
         steady_lists=False,
         restores=False,
     ),
+    "modulo": Scheme(ModuloHash, modulo, weighted=False, **TABLE),
     "copysets": Scheme(partial(Copysets, replicas=1), copysets, weighted=False, monotone=False, steady_lists=False),
 }

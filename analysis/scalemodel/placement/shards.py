@@ -1,17 +1,19 @@
 """Load per shard. A shard is the smallest unit of a placement that can be moved."""
 
 from dataclasses import dataclass
+from typing import Any
 
 import numpy as np
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
-from .._base.arrays import Floats
+from .._base.arrays import Floats, Ints
 from ..display import Shown, axes, format_share
 from ..workload import Workload
 from ..workload.model import as_workload, popularity_of
 from ..workload.popularity import PopularityLike
 from .placement import Placement, Positions, common_cells
+from .schemes.partitioners import Partitioner
 
 MAX_HOT_KEYS = 100_000
 """Number of most popular objects that are placed individually, because they are what makes a shard hot."""
@@ -107,7 +109,8 @@ def shard_loads(placement: Placement, workload: Workload | PopularityLike) -> Sh
     Parameters
     ----------
     placement : Placement
-        A scheme with key ranges or slots, such as `PartitionTable`, `RedisSlots` or `HashRing`.
+        A scheme with key ranges or slots, such as `RedisSlots` or `HashRing`, or with partitions, such as
+        `KafkaPartitioner`.
     workload : Workload, Popularity, Trace, Series or DataFrame
         The requests. Only the popularity of the keys is used. A Series holds the key of each request, or is their
         ``value_counts()``. A DataFrame has one row per request and the column ``key``.
@@ -127,27 +130,32 @@ def shard_loads(placement: Placement, workload: Workload | PopularityLike) -> Sh
     """
     workload = as_workload(workload)
     popularity = popularity_of(workload)
+    head_count = min(popularity.n, MAX_HOT_KEYS)
+    shards = _shards(placement, popularity.keys_at(np.arange(head_count)))
+    if shards is None:
+        return None
+    shard_of_key, shard_shares, primaries = shards
+    key_shares = popularity.pmf(np.arange(head_count))
+    rest_share = max(1 - float(key_shares.sum()), 0.0) if head_count < popularity.n else 0.0
+    load = np.bincount(shard_of_key, key_shares, len(primaries)) + rest_share * shard_shares
+    hottest_key_shares = np.zeros(len(primaries))
+    hottest_key_shares[shard_of_key[::-1]] = key_shares[::-1]  # each shard's most popular key is written last
+    return ShardLoads(nodes=placement.nodes, share=load, primary=primaries, hottest_key=hottest_key_shares)
+
+
+def _shards(placement: Placement, keys: Any) -> tuple[Ints | Positions, Floats, Positions] | None:
+    """Return the shard of each key, and each shard's share of the key space and primary node."""
+    if isinstance(placement, Partitioner):
+        return placement.lookup(keys), placement.ownership(), np.arange(len(placement.nodes), dtype=np.int32)
     cells = common_cells(placement, placement)
     if cells is None:
         return None
     ends, shares = cells
-    head_count = min(popularity.n, MAX_HOT_KEYS)
-    key_shares = popularity.pmf(np.arange(head_count))
-    hashes = placement._hashes(popularity.keys_at(np.arange(head_count)), hashed=False)
+    hashes = placement._hashes(keys, hashed=False)
     if placement._boundaries() is None:
         cell_of_key = (hashes % np.uint64(len(ends))).astype(np.int64)
     else:
         cell_of_key = np.searchsorted(ends, hashes) % len(ends)
     shard_of_cell = placement._shards_of_cells(len(ends))
-    shard_of_key = shard_of_cell[cell_of_key]
     shard_shares = np.bincount(shard_of_cell, shares)
-    ends = ends[: len(shard_shares)]
-    rest_share = max(1 - float(key_shares.sum()), 0.0) if head_count < popularity.n else 0.0
-    load = np.bincount(shard_of_key, key_shares, len(ends)) + rest_share * shard_shares
-    hottest_key_shares = np.zeros(len(ends))
-    hottest_key_shares[shard_of_key[::-1]] = key_shares[
-        ::-1
-    ]  # reversed, so that each shard's most popular key is written last
-    return ShardLoads(
-        nodes=placement.nodes, share=load, primary=placement._lookup(ends), hottest_key=hottest_key_shares
-    )
+    return shard_of_cell[cell_of_key], shard_shares, placement._lookup(ends[: len(shard_shares)])

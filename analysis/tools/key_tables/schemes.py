@@ -4,6 +4,7 @@ import inspect
 from collections.abc import Iterator
 
 from scalemodel.placement import SCHEMES, scheme_options
+from scalemodel.placement.schemes import chooses_partitions
 from scalemodel.plan.file.tables.cluster import PlacementTable
 from scalemodel.stores import all_stores
 
@@ -41,7 +42,8 @@ def option_table() -> str:
         for row in option_rows(scheme)
         if row.key in options
     ]
-    rows += [row._replace(of="all") for row in option_rows("ring") if row.key == "seed"]
+    seeded_schemes = f"{code_list(COMMON_OPTIONS)} and most others"
+    rows += [row._replace(of=seeded_schemes) for row in option_rows("ring") if row.key == "seed"]
     return markdown(explained(rows, COMMENTS, "placement."), "scheme")
 
 
@@ -50,6 +52,7 @@ def scheme_table() -> str:
     rows = [
         [code_list(row.key for row in option_rows(scheme)), f"`{scheme}`", f"`{kind.__name__}`"]
         for scheme, kind in SCHEMES.items()
+        if not chooses_partitions(scheme)
     ]
     return table_text(["keys", "scheme", "class"], rows)
 

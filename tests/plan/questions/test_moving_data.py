@@ -418,3 +418,10 @@ def test_the_nodes_of_a_small_zone_share_its_copy_to_within_a_shard(zone_sizes, 
 )
 def test_assumed_shards_divide_among_the_nodes_of_a_zone(zone_sizes, data, replicas, fullest_share):
     assert index_plan(zone_sizes, data, replicas=replicas).design.tables.held.max() == pytest.approx(fullest_share)
+
+
+def test_a_new_shard_moves_most_keys_of_a_remainder():
+    """From four shards to five, one key in five stays. Each of the others moves with its three replicas."""
+    tables = {"workload": {"rate": 5000, "data": "100 GB"}, "cluster": {"nodes": 12, "capacity": 10_000}}
+    changes = Plan.of(system="mongodb", placement={"scheme": "modulo"}, **tables).moving_data().to_frame()
+    assert changes.set_index("change")["copied_gib"]["a shard joins"] == pytest.approx(0.8 * 3 * 100e9 / 2**30)

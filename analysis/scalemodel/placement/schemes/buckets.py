@@ -81,11 +81,7 @@ class Buckets(Placement):
 
     def _without_node(self, node: str) -> Self:
         """Return a new placement without the last node. No other node can be removed."""
-        if self.topology.index(node) != len(self.nodes) - 1:
-            raise InputError(
-                f"{type(self).__name__} can remove only its last node, {self.nodes[-1]!r} (got {node!r}); use "
-                "HashRing or Rendezvous to remove any node"
-            )
+        self._refuse_inner_node(node)
         return super()._without_node(node)
 
     @property

@@ -1,4 +1,4 @@
-"""Ketama, the hash ring used by memcached clients, as implemented in libmemcached."""
+"""Ketama, the hash ring of memcached's clients, as implemented in libmemcached and twemproxy."""
 
 import math
 from dataclasses import dataclass
@@ -11,19 +11,18 @@ import numpy as np
 from ..._base.arrays import Ints, Words
 from ..._kernels.hashing import md5_digests
 from ...errors import InputError
-from ...hashing import hash_keys, key_bytes
+from ...hashing import hash_keys, integers_as_text, key_bytes
 from ...topology import Nodes, Weights
-from ..placement import Placement, Positions, bytes_of_key, single_precision
+from ..placement import Placement, Positions, bytes_of_key, has_stated_names, single_precision
 from ._kernels import hashes
-from .ring import MAX_POINTS, Index, PointRing, build_index
+from .ring import HALF_BITS, MAX_POINTS, Index, PointRing, build_index_of_32_bits
 
 POINTS_BY_MODE = {"weighted": 160, "default": 100, "md5": 100}
 """Points per server of libmemcached's three configurations."""
 
 DEFAULT_PORT_SUFFIX = ":11211"
 
-LOW_HALF_MASK = np.uint64(0xFFFFFFFF)
-HALF_BITS = np.uint64(32)
+MAX_TWEMPROXY_WEIGHT = 2**31 - 1
 
 Mode = Literal["weighted", "default", "md5"]
 
@@ -38,8 +37,7 @@ class Ketama(PointRing):
     weight has no points and gets no keys. libketama and uhashring keep ``:11211`` in a name, so they place most keys
     differently on that port.
 
-    Integer keys are hashed as 8 bytes, but a memcached client sends text. To match a client, convert integers to text,
-    including those that `Trace.read` returns for a column of numbers.
+    Integers are hashed as decimal text, which is what a memcached client sends.
 
     Parameters
     ----------
@@ -63,9 +61,7 @@ class Ketama(PointRing):
     array([0, 1, 2], dtype=int32)
     >>> ring.counts
     array([120, 120, 240])
-    >>> import numpy as np
-    >>> ids = np.array([42, 43, 44])
-    >>> ring.lookup(ids.astype(str)).tolist() == ring.lookup(["42", "43", "44"]).tolist() != ring.lookup(ids).tolist()
+    >>> ring.lookup([42, 43, 44]).tolist() == ring.lookup(["42", "43", "44"]).tolist()
     True
 
     References
@@ -83,8 +79,8 @@ class Ketama(PointRing):
         if len(set(self._hosts)) < len(self._hosts):
             duplicate = next(host for host in self._hosts if self._hosts.count(host) > 1)
             raise InputError(
-                f"Ketama treats {duplicate!r} and {duplicate + DEFAULT_PORT_SUFFIX!r} as the same server; rename one "
-                "of them"
+                f"{type(self).__name__} treats {duplicate!r} and {duplicate + DEFAULT_PORT_SUFFIX!r} as the same "
+                "server; rename one of them"
             )
         if (point_count := POINTS_BY_MODE[mode] * len(self.nodes)) > MAX_POINTS:
             raise InputError(
@@ -118,7 +114,6 @@ class Ketama(PointRing):
 
     @cached_property
     def _index(self) -> Index:
-        """The ring scaled to 2^64, where only the upper 32 bits matter. Each point is the last key that it owns."""
         prefix = f"{self.seed}/" if self.seed else ""
         points_per_hash = 4 if self.mode == "weighted" else 1
         counts = self.counts // points_per_hash
@@ -129,30 +124,81 @@ class Ketama(PointRing):
             points = hashes.one_at_a_time_keys(*point_names, 0)
         else:
             points = md5_digests(*point_names, 0)[:, :points_per_hash].astype(np.uint64).ravel()
-        return build_index(points << HALF_BITS | LOW_HALF_MASK, self.counts)
+        return build_index_of_32_bits(points, self.counts)
 
     def _hashes(self, keys: Any, hashed: bool) -> Words:
         """Hash to 32 bits, stored in the upper half. For hashed keys, only the upper half is used."""
         if hashed:
             return super()._hashes(keys, hashed)
+        return self._hashes_of_texts(integers_as_text(keys)) << HALF_BITS
+
+    def _hashes_of_texts(self, texts: Any) -> Words:
         if self.mode == "default":
-            return hashes.one_at_a_time_keys(*key_bytes(keys), 0) << HALF_BITS
-        return hash_keys(keys, "md5") << HALF_BITS
+            return hashes.one_at_a_time_keys(*key_bytes(texts), 0)
+        return hash_keys(texts, "md5")
 
     def _hashes_of_one(self, key: Any) -> Any:
-        if self.mode == "default":
+        if self.mode == "default" or not isinstance(key, str | bytes):
             return super()._hashes_of_one(key)
         digest = md5(bytes_of_key(key), usedforsecurity=False).digest()
         return np.array([int.from_bytes(digest[:4], "little") << 32], np.uint64)
 
     def _hashes_like(self, other: Placement) -> bool:
-        same_hash = isinstance(other, Ketama) and (self.mode == "default") == (other.mode == "default")
+        same_hash = type(other) is type(self) and (self.mode == "default") == (other.mode == "default")
         return same_hash and self.seed == other.seed
 
     def _replicas(self, hashes: Words, n: int, domains: Ints) -> Positions:
-        if n > (domain_count := len(np.unique(domains[self.counts > 0]))):
-            raise InputError(
-                f"{n} replicas need {n} domains with points on the ring (got {domain_count}); use fewer replicas, or "
-                "increase the smallest weights"
-            )
+        self._check_reachable(n, domains[self.counts > 0])
         return super()._replicas(hashes, n, domains)
+
+
+@dataclass(frozen=True, init=False, repr=False)
+class Twemproxy(Ketama):
+    """The ring of twemproxy (nutcracker) with its defaults, ``distribution: ketama`` and ``hash: fnv1a_64``.
+
+    It has the points of `Ketama`, but hashes keys with FNV-1a. Keys that differ only in their last characters then
+    lie close together, so numbered keys can be far less even than `ownership`. Pass them to `balance`. Integers are
+    hashed as decimal text. A pool with ``hash: md5`` is a `Ketama`.
+
+    Parameters
+    ----------
+    nodes : int, sequence of str, Topology or DataFrame
+        The name of each server in the pool, or its ``"host:port"`` if it has none. A mere number of servers gives
+        placeholders, whose ring is as even as a real one, but places the keys differently.
+    weights : sequence of float, mapping or Series, optional
+        The whole weight of each server, in node order or by name. By default, the weights of the topology, or 1.
+    seed : int
+        0 matches twemproxy. Other seeds rename the servers, which gives an independent ring.
+
+    Examples
+    --------
+    >>> Twemproxy(["s0", "s1", "s2", "s3", "s4"]).lookup(["user:1", "user:2", "café"])
+    array([2, 2, 4], dtype=int32)
+
+    References
+    ----------
+    twemproxy 0.5.0, ``src/hashkit/nc_ketama.c``.
+    """
+
+    def __init__(self, nodes: Nodes, weights: Weights | None = None, seed: int = 0) -> None:
+        super().__init__(nodes, weights, seed=seed)
+        self._whole_weights(MAX_TWEMPROXY_WEIGHT)
+
+    def __repr__(self) -> str:
+        return f"Twemproxy(topology={self.topology!r}, seed={self.seed})"
+
+    @property
+    def _is_determined(self) -> bool:
+        return has_stated_names(self.topology)
+
+    def _options(self) -> dict[str, Any]:
+        return {"seed": self.seed}
+
+    def _described_options(self) -> dict[str, Any]:
+        return {}
+
+    def _hashes_of_texts(self, texts: Any) -> Words:
+        return hash_keys(texts, "fnv1a_twemproxy")
+
+    def _hashes_of_one(self, key: Any) -> Any:
+        return self._hashes([key], hashed=False)

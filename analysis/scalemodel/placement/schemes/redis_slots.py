@@ -7,12 +7,11 @@ from typing import Any, Self
 
 import numpy as np
 lazy import pandas as pd
-lazy import pyarrow as pa
 
 from ..._base.arrays import ArrayData, Ints, Words
 from ..._base.check import labelled
 from ...errors import InputError
-from ...hashing import Integers, KeyBytes, Keys, _as_bytes, _integers_or_bytes
+from ...hashing import Keys, integers_as_text, key_bytes
 from ...streams import stream
 from ...topology import Nodes, Topology, Weights
 from ..placement import Placement, Positions, for_each_node, single_precision
@@ -180,7 +179,11 @@ class RedisSlots(SlotTable):
         return type(self)(topology, ranges=ranges_by_node, seed=self.seed)
 
     def _hashes(self, keys: Any, hashed: bool) -> Words:
-        return super()._hashes(keys, hashed) if hashed else kernels.key_slots(*_as_bytes(_as_text(keys)))
+        return super()._hashes(keys, hashed) if hashed else kernels.key_slots(*key_bytes(integers_as_text(keys)))
+
+    @property
+    def _is_determined(self) -> bool:
+        return True
 
     def _hashes_like(self, other: Placement) -> bool:
         return isinstance(other, RedisSlots)
@@ -314,15 +317,3 @@ def _checked_spans(spans: Spans, node: str) -> Iterator[tuple[int, int]]:
                 f"{span!r})"
             )
         yield int(ends[0]), int(ends[1])
-
-
-def _as_text(keys: Keys) -> Integers | KeyBytes:
-    """Turn integers into the decimal text that clients send."""
-    parsed_keys = _integers_or_bytes(keys)
-    if not isinstance(parsed_keys, np.ndarray):
-        return parsed_keys
-    kind = str(getattr(keys, "dtype", getattr(keys, "type", ""))).lower()
-    is_unsigned = kind.startswith("uint64") or ("int" not in kind and any(int(key) >= 2**63 for key in keys))
-    return _integers_or_bytes(
-        pa.array(parsed_keys.view(np.uint64 if is_unsigned else np.int64)).cast(pa.large_string())
-    )

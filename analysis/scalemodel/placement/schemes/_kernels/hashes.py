@@ -1,4 +1,4 @@
-"""Hash functions of bytes that only placement programs use.
+"""Hash functions that only placement programs use.
 
 As in `scalemodel._kernels.hashing`, a key is ``data[start:stop]``; a batch is cut by ``offsets``.
 """
@@ -104,3 +104,22 @@ def one_at_a_time_bytes(data, start, stop):
 
 
 one_at_a_time_keys = of_texts(one_at_a_time_bytes)
+
+
+# --- Jenkins' mix of a 32-bit integer ---------------------------------------------------------------------------------
+
+
+@kernel
+def haproxy_avalanche(numbers):
+    """HAProxy's ``full_hash`` of the low half of each uint64, which ends with a multiplication by a large prime."""
+    hashes = np.empty(len(numbers), np.uint64)
+    for k in range(len(numbers)):
+        h = U32(numbers[k])
+        h = U32(h + U32(0x7ED55D16) + (h << U32(12)))
+        h = U32(h ^ U32(0xC761C23C) ^ (h >> U32(19)))
+        h = U32(h + U32(0x165667B1) + (h << U32(5)))
+        h = U32((h + U32(0xD3A2646C)) ^ (h << U32(9)))
+        h = U32(h + U32(0xFD7046C5) + (h << U32(3)))
+        h = U32(h ^ U32(0xB55A4F09) ^ (h >> U32(16)))
+        hashes[k] = U32(h * U32(3221225473))
+    return hashes
