@@ -82,9 +82,10 @@ def test_the_response_to_a_post_is_not_the_object(tmp_path):
     assert read(tmp_path, responses).sizes.tolist() == [2000, 900_000, 2000]
 
 
-def test_a_table_keeps_its_sizes(tmp_path):
-    path = saved(tmp_path, ["key,size,status", "a,2,206", "a,1000000,200"], "log.csv")
-    assert Trace.read(path).sizes.tolist() == [2, 10**6]
+@pytest.mark.parametrize(("column", "first_size"), [("status", 10**6), ("tenant", 2)])
+def test_a_table_keeps_its_sizes_unless_a_status_shows_a_range(tmp_path, column, first_size):
+    path = saved(tmp_path, [f"key,size,{column}", "a,2,206", "a,1000000,200"], "log.csv")
+    assert Trace.read(path).sizes.tolist() == [first_size, 10**6]
 
 
 def lines_with(prefixes, paths=("/a", "/b"), start=0):

@@ -72,9 +72,10 @@ def test_the_origin_says_how_a_file_was_read(tmp_path):
         "key": {"fields": ["request.host", "request.uri"], "guessed": False},
         "size": {"fields": ["size"], "guessed": True},
         "time": {"fields": ["ts"], "guessed": True},
+        "status": {"fields": ["status"], "guessed": True},
     }
     assert (origin.format, origin.example_key) == ("json", f"shop.example {REQUESTS['path'][0]}")
-    assert {"request.method", "status"} < set(origin.left_out)
+    assert "request.method" in origin.left_out
     assert not Trace(REQUESTS.rename(columns={"path": "key"})).origin.format
 
 

@@ -136,10 +136,11 @@ def test_unusable_ttls_are_accepted_where_nothing_needs_them(tmp_path):
     log.to_csv(tmp_path / "log.csv", index=False)
     plain_log = log.drop(columns="ttl")
     trace = Trace.read(tmp_path / "log.csv")
-    assert freshness(trace, 4).hits == freshness(plain_log, 4).hits
+    with pytest.warns(UserWarning, match="ignores the log's TTLs"):
+        assert freshness(trace, 4).hits == freshness(plain_log, 4).hits
     curve, plain_curve = (miss_ratio_curve(requests, ttl=9) for requests in (trace, plain_log))
     assert curve.misses.tolist() == plain_curve.misses.tolist()
-    curve = miss_ratio_curve(log.assign(op=np.where(OPERATIONS == "set", "UPDATE", "SELECT")))
+    curve = miss_ratio_curve(Trace(log.assign(op=np.where(OPERATIONS == "set", "UPDATE", "SELECT")), count="requests"))
     assert curve.misses.tolist() == miss_ratio_curve(KEYS.to_numpy()).misses.tolist()
 
 

@@ -78,7 +78,9 @@ def test_shuffling_a_log_with_distinct_times_changes_no_figure(seed, tmp_path):
     for trace in (shuffled, path):
         assert plan_hits(trace) == plan_hits(log)
         pd.testing.assert_frame_equal(plan_of(trace).evaluate().to_frame(), plan_of(log).evaluate().to_frame())
-    np.testing.assert_array_equal(read_lru_curve(path).misses, miss_ratio_curve(log).misses)
+    np.testing.assert_array_equal(read_lru_curve(path).misses, read_lru_curve(saved(log, tmp_path / "a.csv")).misses)
+    without_ttls = miss_ratio_curve(log.drop(columns="ttl"))
+    np.testing.assert_array_equal(read_lru_curve(path, count="requests").misses, without_ttls.misses)
 
 
 def test_the_joined_logs_of_servers_are_interleaved(tmp_path):

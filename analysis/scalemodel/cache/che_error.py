@@ -89,8 +89,8 @@ def model_error(
     Parameters
     ----------
     trace : Trace, Series of keys or DataFrame
-        The requests in arrival order. A DataFrame needs the column ``key``, and can have ``size``, ``time``, ``write``
-        and ``ttl``.
+        The requests in arrival order. A DataFrame needs the column ``key``, and can have ``size``, ``time``, ``write``,
+        ``status`` and ``ttl``.
     sizes : sequence of int, optional
         Cache sizes in objects. By default, up to twelve sizes from 0.1% to 50% of the objects.
     policy : str

@@ -15,8 +15,9 @@ from .._base.arrays import Floats
 from .._base.special import bisected
 from ..display import PALETTE, Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
-from ..workload.popularity import PopularityLike, as_popularity
+from ..workload.popularity import PopularityLike
 from .che_model import che
+from .unused_columns import popularity_for_formula
 
 MAX_SECONDS = 1e15
 """The time at which the search for the end of a warm-up stops."""
@@ -265,7 +266,7 @@ def warm_up(
     >>> round(cold.most_lost, 2)
     0.36
     """
-    popularity = as_popularity(popularity)
+    popularity = popularity_for_formula(popularity)
     rate = _check.positive(rate, "rate", " of requests per second")
     lost = _check.share(lost, "lost")
     if capacity != math.inf:

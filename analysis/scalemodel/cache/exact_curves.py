@@ -56,7 +56,8 @@ class ExactCurves:
     @cached_property
     def compulsory(self) -> float:
         """The share of the counted requests that miss in a cache of any size."""
-        expires = keeps_logged_ttls(self.options.get("ttl"))
+        is_renewed = self.reads is None and self.options.get("renew")
+        expires = keeps_logged_ttls(self.options.get("ttl")) and not is_renewed
         return compulsory_misses(self.trace, self.warmup, self.by, expires=expires) / self.requests
 
     def curve(self, policy: PolicyLike, sizes: Ints | None) -> MissRatioCurve:
@@ -102,7 +103,7 @@ class ExactCurves:
         """Return sizes from the smallest that the policy supports up to the footprint."""
         if self.by == "objects":
             return size_grid(self.smallest_size(policy), self.trace.objects)
-        object_sizes = self.trace.object_sizes if self.trace._reads is None else self.trace._largest_sizes
+        object_sizes = self.trace.object_sizes if self.reads is None else self.trace._largest_sizes
         return size_grid(max(self.smallest_size(policy), int(object_sizes.max())), int(object_sizes.sum()))
 
     def smallest_size(self, policy: PolicyLike) -> int:
@@ -113,7 +114,7 @@ class ExactCurves:
     @cached_property
     def _replay_options(self) -> dict[str, Any]:
         options = self.options | {"seed": self.seed}
-        if keeps_logged_ttls(options.get("ttl")) and self.trace._rows.ttls is not None:
+        if self.reads is not None and keeps_logged_ttls(options.get("ttl")) and self.trace._rows.ttls is not None:
             options.pop("renew", None)  # or each replay would warn
         return options
 

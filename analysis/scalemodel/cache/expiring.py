@@ -13,8 +13,9 @@ from .._base.special import gauss_points
 from ..display import format_count, format_share
 from ..errors import InputError
 from ..workload import ObjectSize
-from ..workload.popularity import PopularityLike, as_popularity
+from ..workload.popularity import PopularityLike
 from .che_model import CheResult, characteristic_time, population, refuse_bytes
+from .unused_columns import popularity_for_formula
 from .write_strategies import strategy_of
 
 _EXACT_PERIODS = 12
@@ -178,7 +179,6 @@ def expiring_lru(
     - H. Che, Y. Tung, Z. Wang, "Hierarchical web caching systems: modeling, design and experimental results", 2002.
     - J. Jung, A. Berger, H. Balakrishnan, "Modeling TTL-based Internet caches", INFOCOM 2003: renewals.
     """
-    popularity = as_popularity(popularity)
     stores_on_write, drops_on_write, _ = strategy_of(writes)
     size = _check.positive(size, "the cache size")
     rate = _check.positive(rate, "rate", " of requests per second")
@@ -186,6 +186,7 @@ def expiring_lru(
     if not read_share > 0:
         raise InputError("read_fraction must be above 0, because a cache without reads has no hit ratio (got 0)")
     ttl = _check.duration(ttl, "ttl", " of seconds, or inf", may_be_zero=False, may_be_infinite=True)
+    popularity = popularity_for_formula(popularity, has_ttl=math.isfinite(ttl), read_fraction=read_share)
     ttl_requests = rate * ttl
     counts, p, unit_sizes = population(popularity, object_size)
     if object_size is None:

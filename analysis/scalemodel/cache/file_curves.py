@@ -22,7 +22,7 @@ from ..workload.trace import as_replayed, rows_of
 from .admission import as_admission
 from .curve import MissRatioCurve, size_grid, with_limits
 from .file_sampler import SampleDesign, SampledFiles, read_samples
-from .loaded_curves import NO_SIZES, LoadedCurves
+from .loaded_curves import LoadedCurves, no_sizes
 from .policies import PolicyLike, find_policy, policy_with
 from .replay import cache_sizes, check_logged_ttls, warmup_length
 from .sample_limits import MIN_RELIABLE_KEYS, ObjectSizes, few_keys_text, warn_of_large_objects
@@ -229,7 +229,7 @@ def _gathered_samples(settings: CurveSettings, keys_only: bool, files: SampledFi
         raise _CannotSample(few_keys_text(sample_objects, rate))
     if settings.by == "bytes" and any(trace.sizes is None for trace in traces):
         if files.totals.sizes.sizes.max(initial=1) == 1:  # the sketch has 1 byte for an object without a size
-            raise InputError(NO_SIZES)
+            raise no_sizes(files.origin.format)
         raise _CannotSample("some samples have no object with a size")
     counted = files.totals.reads - warmup.reads if counts_reads else requests - warmup.requests
     counted -= round(uncacheable.requests * counted / requests)

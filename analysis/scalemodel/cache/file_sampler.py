@@ -32,7 +32,7 @@ from ..workload.operations import COUNTS, FOREIGN, GET, SET, STORES
 from ..workload.origin import Origin
 from ..workload.responses import HAS_STATUS, KIND_COUNT, Uncacheable, count_kinds, is_http_log
 from ..workload.streaming import until_settled
-from .loaded_curves import NO_SIZES
+from .loaded_curves import no_sizes
 from .sampled_curves import Sampling, rows_by_sample
 from .size_sketch import SizeSketch
 
@@ -305,6 +305,8 @@ def _sample_of_file(
             for sample.file, run in reader.read(path, design.hashes, lambda _: None, for_sampling=True):
                 if stop_signal is not None and stop_signal.is_set():
                     raise concurrent.futures.CancelledError
+                if design.needs_sizes and "sizes" not in run.columns:
+                    raise no_sizes(sample.file.head.form["format"])
                 _add_run(sample, run, design)
                 stage.advance(run.requests)
     except Counted as error:  # which has no pickle
@@ -314,8 +316,6 @@ def _sample_of_file(
 
 def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
     requests = Columns(**run.columns)
-    if design.needs_sizes and requests.sizes is None:
-        raise InputError(NO_SIZES)
     totals = sample.totals
     totals.count(requests)
     if design.stops_at_cache_log and SET in totals.operations and totals.reads and not is_http_log(totals.kind_counts):

@@ -9,10 +9,11 @@ from .._base import check as _check
 from .._base.arrays import Ints
 from ..errors import InputTypeError
 from ..workload import ConstantSize, ObjectSize, Popularity
-from ..workload.popularity import Empirical, PopularityLike, as_popularity
+from ..workload.popularity import Empirical, PopularityLike
 from .che_model import che
 from .curve import MissRatioCurve
 from .replay import By, cache_sizes
+from .unused_columns import popularity_for_formula
 
 SIZES_PER_DOUBLING = 4
 
@@ -77,7 +78,7 @@ def che_curve(
     """
     if _check.is_column(policy):
         raise InputTypeError("policy must be a name: for several sizes, call che_curve(popularity, sizes=sizes)")
-    popularity = as_popularity(popularity)
+    popularity = popularity_for_formula(popularity)
     if isinstance(popularity, Empirical):
         popularity = _BinnedRates(popularity.counts)
     size_per_object = 1.0

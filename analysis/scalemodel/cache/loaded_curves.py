@@ -9,6 +9,7 @@ from .._base import check as _check
 from .._base.arrays import Ints
 from ..errors import InputError
 from ..workload import Trace
+from ..workload.assumed_sizes import MONITOR_SIZES, OBJECTS_TO_BYTES
 from ..workload.responses import Uncacheable
 from .curve import MissRatioCurve, changed
 from .exact_curves import ExactCurves
@@ -30,10 +31,15 @@ from .sampled_curves import (
 )
 from .uncacheable import with_uncacheable
 
-NO_SIZES = (
-    "a curve in bytes needs a trace with object sizes: name their field with --size (size= in Python), or "
-    "leave out --bytes (by='bytes')"
-)
+
+def no_sizes(format: str) -> InputError:
+    """Return the refusal of a curve in bytes, for a trace of some format that has no sizes."""
+    if format == "redis-monitor":
+        return InputError(f"{MONITOR_SIZES}: leave out --bytes (by='bytes'), and {OBJECTS_TO_BYTES}")
+    return InputError(
+        "a curve in bytes needs a trace with object sizes: name their field with --size (size= in Python), or "
+        "leave out --bytes (by='bytes')"
+    )
 
 
 @dataclass(frozen=True, eq=False)
@@ -59,7 +65,7 @@ class LoadedCurves:
         if method not in get_args(Method):
             raise InputError(f"method must be one of {', '.join(get_args(Method))} (got {_check.quoted(method)})")
         if by == "bytes" and self.trace.sizes is None:
-            raise InputError(NO_SIZES)
+            raise no_sizes(self.trace.origin.format)
         policy_name = find_policy(policy)[0].name
         requested_sizes = None if sizes is None else cache_sizes(sizes)
         if method in ("shards", "aet") and (policy_name != "lru" or by != "objects" or options):
@@ -80,7 +86,7 @@ class LoadedCurves:
 
     def shared_sizes(self, policies: Sequence[PolicyLike]) -> Ints | None:
         """Return default sizes that all policies support, or None if each curve chooses its own."""
-        if self.settings.method != "exact" and self._exact.trace._reads is None:
+        if self.settings.method != "exact" and self._exact.reads is None:
             return None
         return max(map(self._exact.default_sizes, policies), key=lambda sizes: sizes[0])
 

@@ -13,8 +13,9 @@ from .._base.arrays import Floats
 from .._base.labels import in_order_of
 from ..display import Shown, format_share
 from ..errors import InputError
-from ..workload.popularity import PopularityLike, as_popularity
+from ..workload.popularity import PopularityLike
 from .che_model import characteristic_time, che, population
+from .unused_columns import popularity_for_formula
 
 
 @dataclass(frozen=True, eq=False)
@@ -104,7 +105,7 @@ def cache_tree(
     - M. Garetto, E. Leonardi, V. Martina, "A unified approach to the performance analysis of caching systems", ACM
       TOMPECS 2016, section 6.
     """
-    popularity = as_popularity(popularity)
+    popularity = popularity_for_formula(popularity)
     counts, p, _ = population(popularity)
     sizes = [_check.positive(size, "the size of a leaf") for size in leaf_sizes]
     root_size = _check.positive(root_size, "the size of the root")
@@ -185,7 +186,7 @@ def tandem(popularity: PopularityLike, sizes: Sequence[float]) -> CacheNetwork:
     >>> print(tandem(Zipf(10**5, 0.9), [1000, 1000]).title)
     2 caches: 65% of requests reach the origin (43% if the caches were independent)
     """
-    popularity = as_popularity(popularity)
+    popularity = popularity_for_formula(popularity)
     counts, p, _ = population(popularity)
     cache_sizes = [_check.positive(size, "the size of a cache") for size in sizes]
     if not cache_sizes:

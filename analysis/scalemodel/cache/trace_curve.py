@@ -38,9 +38,9 @@ def miss_ratio_curve(
     Parameters
     ----------
     trace : Trace, Series of keys, DataFrame, str, Path or list of Path
-        The requests in arrival order. A DataFrame needs the column ``key``, and can have ``size``, ``time``, ``write``
-        and ``ttl``. With "minisim", a file, a folder, a pattern or several `Path` objects name a trace that is sampled
-        while it is read, and need not fit in memory. A list of strings is one of keys.
+        The requests in arrival order. A DataFrame needs the column ``key``, and can have ``size``, ``time``,
+        ``write``, ``status`` and ``ttl``. With "minisim", a file, a folder, a pattern or several `Path` objects name a
+        trace that is sampled while it is read, and need not fit in memory. A list of strings is one of keys.
     method : str
         - ``"exact"``: for LRU, all sizes in one pass from stack distances. Other policies, including "belady", are
           replayed at each of `sizes`.
@@ -87,8 +87,9 @@ def miss_ratio_curve(
     other policies, and with any option except ``warmup=``. The same holds for a log with commands that the replay
     ignores, such as ``FLUSHDB``. The title then names those commands.
 
-    An HTTP log with deletes or TTLs is replayed in the same way. A TTL beside a read applies when that read fills its
-    key, which depends on the size, so such a log is replayed at each size.
+    An HTTP log with deletes, and any log with TTLs, is replayed in the same way. Without operations, its rows are
+    reads. A TTL beside a read applies when that read fills its key, which depends on the size, so such a log is
+    replayed at each size.
 
     A number in ``ttl=`` replaces the TTLs of such a log. A write to a cached key does not restart that TTL, because the
     write may only be the fill of an earlier miss.

@@ -102,7 +102,7 @@ def _replay(cache: TracedCache) -> Replay:
         for positions, requests in _requests_of_copies(trace, arrives, cache.copies, random):
             hit[positions] |= hits_in(requests, cache.policy, cache.size / cache.copies, cache.by)
     is_call = arrives if trace._counted is None else arrives & trace._counted
-    if trace._counted is None and recording.read_fraction and trace.origin.count_option != "requests":
+    if trace._has_only_reads and recording.read_fraction and trace.origin.count_option != "requests":
         is_call = arrives & ~trace.writes  # type: ignore[operator]  # a log without operations can mark its writes
     hit &= is_call
     skew = _skew_of(np.bincount(trace.ids[arrives], minlength=1).astype(float))

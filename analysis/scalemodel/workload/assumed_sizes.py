@@ -7,8 +7,13 @@ import numpy as np
 from numpy.typing import NDArray
 
 from .._base.arrays import Bools, Ints
+from .._base.server_memory import KEY_OVERHEAD, ROUNDING_SHARE
 from ..display import format_count
 from .responses import HAS_CONTENT, LACKS_BODY, MUST_MISS, SHOWS_HTTP, Kinds
+
+MONITOR_SIZES = "a MONITOR log is read without sizes"
+OBJECTS_TO_BYTES = f"multiply the objects by ({1 + ROUNDING_SHARE:g} × their mean size + {KEY_OVERHEAD} B)"
+"""How to find the memory of Redis from a number of objects."""
 
 
 def sized_and_unsized_keys(ids: NDArray[np.integer], sizes: Ints, stores: Bools, reads: Bools) -> tuple[Bools, Bools]:

@@ -18,6 +18,7 @@ from .fills import EXAMINED_REQUESTS, has_fills
 from .operations import (
     FOREIGN,
     GET,
+    IGNORED_COMMANDS,
     PASSES,
     SET,
     SETS_TTL,
@@ -155,7 +156,7 @@ class Columns(NamedTuple):
 
     def _fills_with_puts(self) -> bool:
         """Return whether PUTs fill the misses, as in the log of a cache whose keys are paths."""
-        if not (self.operations == SET | SHARED).any():
+        if self.operations is None or not (self.operations == SET | SHARED).any():
             return False
         ids, _ = pd.factorize(np.asarray(getattr(self.keys, "iloc", self.keys)[:EXAMINED_REQUESTS]))
         return has_fills(ids, self.operations)
@@ -167,14 +168,16 @@ class Columns(NamedTuple):
         return self._replace(operations=self.operations % FOREIGN if is_cache_log else None)
 
     def as_applied(self) -> Columns:
-        """Return checked rows for a replay. TTLs apply only in a log with operations, unless all requests count."""
+        """Return checked rows for a replay. TTLs apply unless all requests count. Without operations, rows read."""
         if self.origin.count_option == "requests":
             return self._replace(ttls=None, ignored=frozenset())
         if self.operations is None:
-            unused_columns = frozenset(name for name in self.ignored if name.startswith(UNUSED_COLUMN))
-            return self._replace(ttls=None, ignored=unused_columns)
+            rows = self._replace(ignored=self.ignored - IGNORED_COMMANDS)
+            if self.ttls is None:
+                return rows
+            return rows._replace(operations=np.full(len(self.keys), GET, np.uint8)).as_applied()
         if self.ttls is None or not (has_ttl := np.isfinite(self.ttls)).any():
-            return self._replace(ttls=None)
+            return self._replace(ttls=None, ignored=self.ignored - {AMBIGUOUS_CLOCK})
         starts_ttl = has_ttl & ((self.operations == GET) | (self.operations & SETS_TTL > 0))
         if self.times is None or not starts_ttl.any():
             return self._replace(ttls=None, ignored=self.ignored - {SHORT_TTLS} | {IGNORED_TTLS})

@@ -169,6 +169,8 @@ class SharedForm:
                 continue
             if aspect == "database":
                 raise ReadAgain(first_database="0")
+            if aspect == "statuses":
+                raise UnreadableRole(f"only one of {first_path} and {path} has that column", "status")
             advice = _ADVICE_BY_ASPECT.get(aspect, "leave one out, or export them in the same way")
             raise InputError(
                 f"the files differ in their {aspect}: {first_value} in {first_path}, but {value} in {path}; {advice}"
@@ -199,6 +201,7 @@ def form_of(block: Columns) -> dict[str, str]:
         "#Fields": block.origin.declared_names,
         "layout of lines": block.origin.positions,
         "columns": ", ".join(name for name, is_present in has_column.items() if is_present),
+        "statuses": "present" if block.origin.fields_of("status") else "absent",
         "type of keys": _key_type(block.keys),
         "dates": block.origin.date_order,
         "database": block.origin.database,

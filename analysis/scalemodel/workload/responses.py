@@ -59,6 +59,11 @@ UNCACHEABLE = "uncacheable"
 
 HTTP_RULE = "only a GET or a HEAD with a cacheable status can hit"
 
+UNUSED_STATUS = "the column 'status' is not used, because its HTTP statuses"
+"""The start of the warning about a column that only has the name of statuses."""
+
+_PLAIN_STATUS = re.compile(r"[1-5]\d\d(?:\.0)?")
+
 _STATUS = re.compile(r"(?:\w+/)?(?P<code>\d{3}|0|-1)(?:\.0)?(?: \D+)?")
 """Squid writes TCP_MISS/200. A request without a response has 0, 000 or -1."""
 
@@ -86,6 +91,23 @@ def response_kinds(methods: Any, statuses: Any) -> Kinds:
     kinds = np.where(codes >= 400, kinds & ~REMOVES, kinds)
     kinds |= IS_RANGE * (codes == 206) | LACKS_BODY * (codes == 304) | MUST_MISS * ~np.isin(codes, CACHEABLE_STATUSES)
     return (kinds | SHOWS_HTTP | HAS_STATUS).astype(np.uint16)
+
+
+def guessed_response_kinds(methods: Any, statuses: Any) -> Kinds:
+    """Return the `response_kinds` of a column that nobody has selected. It must have only the numbers 100 to 599.
+
+    The log of a cache or a database can have such numbers too, but the rule of HTTP would let none of its commands hit.
+    """
+    labels = [label for label in statuses.unique().drop_null().to_pylist() if not is_empty(label)]
+    if not labels:  # an empty column is no sign of HTTP
+        return np.full(len(statuses), response_kinds(methods, None), np.uint16)
+    for label in labels:
+        if not _PLAIN_STATUS.fullmatch(label.strip()):
+            raise InputError(f"{shown(label)} is not a number from 100 to 599")
+    for label in [] if methods is None else methods.unique().drop_null().to_pylist():
+        if side_of(label) and kind_of_method(label) & (MUST_MISS | SHOWS_HTTP | MAY_BE_HTTP) == MUST_MISS:
+            raise InputError(f"the operation {shown(label)} is not a method of HTTP")
+    return response_kinds(methods, statuses)
 
 
 def by_label(column: Any, number_of: Callable[[str], int]) -> NDArray[np.int16]:

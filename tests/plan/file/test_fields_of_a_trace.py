@@ -74,7 +74,8 @@ def test_a_plan_says_how_its_log_was_read_and_what_that_assumes(tmp_path, plan_w
     assert "Fields left out: 3, 4, 8, 9, 10." in notes_of(plan, "other")
     assert "ignores its TTLs" not in notes_of(plan, "doubt")
     without_operations = {name: value for name, value in table_for(tmp_path, "squid", 3).items() if name != "operation"}
-    assert "ignores its TTLs" in notes_of(plan_with(without_operations | {"ttl": 2}), "doubt")
+    assert "ignores its TTLs" not in notes_of(plan_with(without_operations | {"ttl": 2}), "doubt")
+    assert "ignores its TTLs" in notes_of(plan_with(without_operations | {"ttl": 2, "count": "requests"}), "doubt")
 
 
 @pytest.mark.slow
