@@ -100,7 +100,7 @@ def test_a_doubtful_number_is_refused_in_python(read, key, value, message):
 
 
 def test_a_comparison_takes_the_spellings_of_a_file():
-    assert of_comparison("read_p99.9", "20 ms", None) == 0.02
+    assert of_comparison("read_p99.9", "20 ms", None) == pytest.approx(0.02)
     typed, clean = (
         compare_replicas({"p50": p50, "p99": "8 ms"}, replicas=3, levels=level, targets={"tolerate": lost}).to_frame()
         for p50, level, lost in [("1,5 ms", "local-quorum", "AZ"), ("1.5 ms", "LOCAL_QUORUM", "zone")]

@@ -157,7 +157,7 @@ def _region_name(label: Any) -> str:
 
 def _pairs_of_matrix(frame: pd.DataFrame) -> Pairs:
     """Read a matrix. A 0 between two regions is an empty cell."""
-    matrix = frame.loc[frame.index.notna() | frame.notna().any(axis=1)]  # a blank line is no region
+    matrix = frame.loc[frame.notna().any(axis=1).to_numpy() | ~pd.isna(frame.index)]  # a blank line is no region
     matrix = matrix.set_axis(list(map(_region_name, matrix.index))).rename(columns=_region_name)
     pairs = {(a, b): time for (a, b), time in _read_cells(matrix).items() if time or a == b}
     _refuse_two_spellings(list(matrix.index), list(matrix.columns), pairs)
