@@ -22,7 +22,7 @@ from .framing import framing_of
 from .framing.base import LessonContext
 from .notices import cluster_text, no_cache_text, overload_text, remedy_text, what_if_text, without_idle_what_if
 from .numbers import Numbers
-from .origins import EXAMPLE, FIRST_CELL, OWN_LOG, number_and_origin, sources_text
+from .origins import EXAMPLE, FIRST_CELL, number_and_origin, origins_in_log, sources_text
 from .replica_options import replica_options
 lazy from ...charts import FIGURE_WIDTH, _show_now, table
 lazy from .drawings import DRAWINGS
@@ -146,7 +146,7 @@ class Lesson:
         numbers = dict.fromkeys([*parameters, *uses]) | cell.typed
         origins = dict.fromkeys(cell.typed, FIRST_CELL)
         if origins.pop("outage_log", None):
-            origins = dict.fromkeys(("node_down", "zone_down", "overdispersion"), OWN_LOG) | origins
+            origins = origins_in_log(cell.changes["outage_log"].failures) | origins
         for name in (name for name in numbers if name in PLAN_NUMBERS and isinstance(taught, Plan)):
             if name not in cell.options:
                 stating_plan = own if not reason or name in borrowed else None

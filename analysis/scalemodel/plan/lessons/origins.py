@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
+from ...failures import USUAL_OVERDISPERSION, USUAL_ZONE, Failures
 from ..parameters import PLAN_NUMBERS
 from ..plan import Plan
 from .examples import example_plan
@@ -26,6 +27,17 @@ def number_and_origin(name: str, plan: Plan, base: Any, own: Plan | None, exampl
     if own is None:
         return value, EXAMPLE
     return value, OWN_PLAN if any(own.value(key) is not None for key in number.keys) else DEFAULT
+
+
+def origins_in_log(failures: Failures) -> dict[str, str]:
+    """Return the origin of each estimate from a log of outages. One that reads like its default is the default."""
+    origins = {"node_down": OWN_LOG}
+    for name, value, default in (
+        ("zone_down", failures.levels["zone"], USUAL_ZONE),
+        ("overdispersion", failures.overdispersion, USUAL_OVERDISPERSION),
+    ):
+        origins[name] = DEFAULT if PLAN_NUMBERS[name].text(value) == PLAN_NUMBERS[name].text(default) else OWN_LOG
+    return origins
 
 
 def sources_text(numbers: Mapping[str, tuple[str, str]]) -> str:
