@@ -359,3 +359,25 @@ def test_the_fullest_listed_disk_holds_its_load(seed, tmp_path):
         cluster={"from": tmp_path / "status.txt", "capacity": 20_000, "disk": "1 TB"},
     )
     assert plan.evaluate().model.largest_node == pytest.approx(max(loads), rel=0.001)
+
+
+@pytest.mark.parametrize("last_day", [1.0, 1.3])
+def test_data_that_swings_with_compaction_names_its_highest_day(last_day):
+    sizes = pd.Series(np.resize(np.linspace(1, 1.3, 14), len(DAYS)), DAYS, name="bytes")
+    sizes.iloc[-1] = last_day
+    workload = {"rate": 100, "data_history": {"file": 2e12 * sizes, "copies": 3}}
+    plan = Plan.of(system="cassandra", workload=workload, cluster={"nodes": 3, "capacity": 9000, "disk": "1 TB"})
+    assert any("87% full, and not 67%" in note for note in plan.notes) == (last_day == 1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("write_p99", "is_too_fast"), [(0.02, True), (0.3, False)])
+def test_a_p99_that_a_distant_region_cannot_have_is_named(write_p99, is_too_fast):
+    plan = Plan.of(
+        system="postgresql",
+        workload={"rate": 1000, "read_fraction": 0.5},
+        cluster={"nodes": 4, "regions": ["us-east-1", "eu-west-1"], "capacity": 9000},
+        observed={"rate": 1000, "nodes": 4, "write_p99": write_p99},
+    )
+    doubts = [note.text for note in plan.evaluate()._caveats.doubts]
+    assert any("distant region" in text for text in doubts) == is_too_fast

@@ -4,12 +4,13 @@ import math
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from ....display import format_bytes, format_count, format_share
+from ....display import format_bytes, format_count, format_share, format_time
 from ...machines.catalogue import MachineType
 from ...wording.note import Note
 from ...wording.text import counted, joined, listed
 from ..design.calibration import Calibration, Correction, SampledValue
-from ..state.state import Model
+from ..state.corrections import LATENCY_KEYS
+from ..state.state import Model, p99_seconds
 
 MAX_PLAUSIBLE_FACTOR = 10.0
 """A correction beyond this factor, either way, suggests a wrong unit."""
@@ -132,6 +133,7 @@ def calibration_warnings(component: CalibratedComponent, peak_rate: float) -> It
             yield f"{subject}, because a changed key replaces the measurement."
     for correction in calibration.corrections:
         yield from filter(None, [_factor_warning(component, correction)])
+    yield from _distant_region_texts(component)
     cpu = calibration.of("cpu")
     min_cpu = 0.0 if calibration.design.rate >= MIN_SHARE_OF_PEAK * peak_rate else RELIABLE_CPU_RANGE[0]
     if cpu is not None and not min_cpu <= cpu.observed <= RELIABLE_CPU_RANGE[1]:
@@ -148,6 +150,19 @@ def calibration_warnings(component: CalibratedComponent, peak_rate: float) -> It
             yield (
                 f"Warning: the policy {cache.policy} keeps the hit ratio{component.of_name} that was observed with "
                 f"{observed_policy}. Only a trace can compare policies."
+            )
+
+
+def _distant_region_texts(component: CalibratedComponent) -> Iterator[str]:
+    """Give both p99s, where round trips alone keep the clients of a region above the observed one."""
+    calibration = component.calibration
+    for key, regions in calibration._latency_regions.items():
+        correction = calibration.of(key)
+        if correction is not None and 0 < len(regions) < len(calibration._model.design.regions):
+            slowest = p99_seconds(calibration._model.under(calibration.design.rate), LATENCY_KEYS[key])
+            yield (
+                f"A distant region is slower than the observed one: observed.{key}{component.of_name} is "
+                f"{format_time(correction.observed)}, but round trips make it {format_time(slowest)} there."
             )
 
 
