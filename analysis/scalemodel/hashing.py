@@ -277,11 +277,12 @@ def _as_bytes(converted_keys: Integers | KeyBytes) -> KeyBytes:
 
 
 def _read_only_bytes(data: Any, offsets: Ints) -> KeyBytes:
-    return np.frombuffer(memoryview(data).toreadonly(), np.uint8), _read_only_view(offsets)
+    buffer = data if type(data) is bytes else memoryview(data).toreadonly()
+    return np.frombuffer(buffer, np.uint8), _read_only_view(offsets)
 
 
 def _read_only_view(array: NDArray[Any]) -> NDArray[Any]:
     """Return a read-only view like Arrow's, so that numba does not compile a second version for writable arrays."""
     view = array.view()
-    view.flags.writeable = False
+    view.setflags(write=False)
     return view

@@ -88,7 +88,8 @@ def java(source, artifact, *first_jars):
     Path("pom.xml").write_text(
         "<project><modelVersion>4.0.0</modelVersion><groupId>ask</groupId><artifactId>ask</artifactId>"
         f"<version>1</version><dependencies><dependency><groupId>{group}</groupId><artifactId>{name}</artifactId>"
-        f"<version>{version}</version></dependency></dependencies></project>"
+        f"<version>{version}</version></dependency></dependencies></project>",
+        encoding="utf-8",
     )
     run("mvn", "-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={name}")
     return ["java", "-cp", os.pathsep.join([*first_jars, f"{name}/*"]), str(HERE / source)]
@@ -243,14 +244,17 @@ def nginx():
     for (addresses, weights), consistent in product([*pools(), sockets], (False, True)):
         servers = [f"server {address} weight={weight};" for address, weight in zip(addresses, weights, strict=True)]
         folders = [f"{kind}_temp_path .;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")]
-        Path("nginx.conf").write_text(f"""
+        Path("nginx.conf").write_text(
+            f"""
             daemon off; master_process off; pid nginx.pid; events {{}}
             http {{
                 access_log off; keepalive_requests 10000; {" ".join(folders)}
                 upstream pool {{ hash $http_x_key {"consistent" * consistent}; {" ".join(servers)} }}
                 server {{ listen {FRONT[0]}:{FRONT[1]}; location / {{ proxy_pass http://pool; }} }}
             }}
-        """)
+        """,
+            encoding="utf-8",
+        )
         with backends(addresses), serving("nginx", "-p", ".", "-e", "stderr", "-c", "nginx.conf"):
             yield from http_cases(version_of("nginx", "-v"), addresses, weights, consistent)
 
@@ -262,7 +266,7 @@ def haproxy():
         lines += [
             f"server {address} {address} weight {weight}" for address, weight in zip(addresses, weights, strict=True)
         ]
-        Path("haproxy.cfg").write_text("\n".join(lines) + "\n")
+        Path("haproxy.cfg").write_text("\n".join(lines) + "\n", encoding="utf-8")
         with backends(addresses), serving("haproxy", "-f", "haproxy.cfg"):
             yield from http_cases(version_of("haproxy", "-v").partition(" 20")[0], addresses, weights, consistent)
 
@@ -274,7 +278,7 @@ def twemproxy():
         servers = zip(addresses, weights, names or [""] * len(addresses), strict=True)
         lines = ["pool:", f"  listen: {FRONT[0]}:{FRONT[1]}", "  redis: true", "  servers:"]
         lines += [f"   - {address}:{weight} {name}".rstrip() for address, weight, name in servers]
-        Path("nutcracker.yml").write_text("\n".join(lines) + "\n")
+        Path("nutcracker.yml").write_text("\n".join(lines) + "\n", encoding="utf-8")
         command = ["nutcracker", "-o", "nutcracker.log", "-c", "nutcracker.yml", "-a", FRONT[0], "-s", "18037"]
         with backends(addresses), serving(*command), socket.create_connection(FRONT, timeout=60) as connection:
             replies = connection.makefile("rb")
