@@ -68,26 +68,60 @@ def test_the_first_years_growth_moves_the_data_and_continues():
     assert frame["data_p50"][12] / frame["data_p50"][0] == pytest.approx(1.5, rel=1e-3)
 
 
-@pytest.mark.parametrize(("figures", "last_peak"), [([100] * 6 + [120], 14_400), ([100] * 6 + [80], 8000)])
-def test_half_a_year_is_compounded_and_a_fall_is_not_continued(figures, last_peak):
-    assert peaks_of(planned(pd.Series(figures, MONTHS[:7])))[12] == pytest.approx(last_peak)
+def budget(figures, *, months_ahead):
+    """Return a plan whose figures end some months after December 2026."""
+    months = pd.period_range(end=MONTHS[0] + months_ahead, periods=len(figures), freq="M")
+    return planned(pd.Series(figures, months, name="customers"))
+
+
+@pytest.mark.parametrize("months_ahead", [1, 2, 6, 11, 12, 17])
+@pytest.mark.parametrize("earlier_rows", [0, 10])
+def test_a_steady_rise_continues(months_ahead, earlier_rows):
+    plan = budget(100 * 1.04 ** np.arange(earlier_rows + months_ahead + 1), months_ahead=months_ahead)
+    assert plan.workload.growth == pytest.approx(0.601, abs=1e-3)
+    assert peaks_of(plan, 25) == pytest.approx(10_000 * 1.04 ** np.arange(25))
+
+
+def test_a_fall_is_not_continued():
+    peaks = peaks_of(budget([100, 95, 90, 85, 80, 75, 70], months_ahead=6))
+    assert peaks[6:] == pytest.approx(7000)
+
+
+@pytest.mark.parametrize("months_ahead", [6, 11, 12, 17])
+@pytest.mark.parametrize("factor", [1 / 3, 0.8, 1.8])
+def test_an_unusual_last_month_sets_neither_the_growth_nor_the_later_level(factor, months_ahead):
+    expected = 10_000 * 1.02 ** np.arange(30)
+    expected[months_ahead::12] *= factor
+    plan = budget(expected[: months_ahead + 1], months_ahead=months_ahead)
+    assert plan.workload.growth == pytest.approx(1.02**12 - 1)
+    assert peaks_of(plan, 30) == pytest.approx(expected)
+
+
+def test_a_busy_end_of_the_year_returns_and_needs_no_further_order():
+    forecast = budget([*[100] * 10, 130, 180], months_ahead=2).forecast(16)
+    assert forecast.paths[0] == pytest.approx(100 * np.array([100, 130, 180, *[100] * 10, 130, 180, 100]))
+    assert forecast.to_frame()["nodes"].max() == math.ceil(18_000 / PER_NODE)
+    assert says(str(forecast), snapshot("is 80% above the usual level"))
+
+
+def test_figures_from_one_busy_month_to_the_next_keep_their_growth():
+    figures = np.array([1.8, *[1] * 11, 1.8]) * 1.3 ** (np.arange(13) / 12)
+    assert peaks_of(budget(100 * figures, months_ahead=12), 25)[24] == pytest.approx(10_000 * 1.3**2)
 
 
 @pytest.mark.parametrize(
     ("figures", "growth"),
     [
-        ([150, *[100] * 10, 150, 180], 0.2),  # December against December
-        ([500, 150, *[100] * 10, 150, 180], 0.2),
-        ([90, *[100] * 4, 150, 180], 3.0),
-        ([0, 90, *[100] * 4, 150, 180], 3.0),
-        ([*[1] * 10, 100, 101, 102.01], 1.01**12 - 1),  # a launch is not repeated
+        ([*[50] * 6, *[90] * 6], 0.0),  # a launch is not repeated
+        ([*[50] * 9, *[90] * 3], 0.0),
+        (np.repeat(100 * 1.1 ** np.arange(4), 3), 1.1**4 - 1),  # a budget by quarters
+        ([0, 100, 104, 108.16, 112.4864], 1.04**12 - 1),
     ],
 )
-def test_the_rise_of_the_last_months_of_a_budget_is_not_compounded_beyond_its_year(figures, growth):
-    budget = pd.Series(figures, pd.period_range(end="2026-12", periods=len(figures), freq="M"))
-    plan = simple(TODAY | {"as_of": "2026-10-05", "growth": budget})
+def test_a_level_that_lasts_three_months_continues(figures, growth):
+    plan = budget(figures, months_ahead=2)
     assert plan.workload.growth == pytest.approx(growth)
-    assert peaks_of(plan)[:3] == pytest.approx(10_000 * np.array(figures[-3:]) / figures[-3])
+    assert peaks_of(plan)[3] == pytest.approx(10_000 * figures[-1] / figures[-3] * (1 + growth) ** (1 / 12))
 
 
 @pytest.mark.parametrize(("name", "is_guessed"), [("orders", True), ("orders per month", False), ("customers", False)])
@@ -106,6 +140,14 @@ def test_the_summary_says_how_a_column_was_read_if_that_is_a_guess(name, is_gues
         (FINANCE / 1000).rename("customers in millions"),
         (FINANCE / 50).rename("growth"),
         FINANCE[::-1],
+        FINANCE.set_axis(MONTHS.strftime("%Y%m")),
+        pd.DataFrame({"month": 100 * MONTHS.year + MONTHS.month, "customers": CUSTOMERS}),
+        pd.DataFrame({"year": MONTHS.year, "month": MONTHS.month, "customers": CUSTOMERS}),
+        pd.DataFrame({"Month": MONTHS.strftime("%B"), "Year": MONTHS.year, "customers": CUSTOMERS}),
+        pd.DataFrame({"year": MONTHS.year, "month": MONTHS.astype(str), "customers": CUSTOMERS}),
+        FINANCE.set_axis(pd.MultiIndex.from_arrays([MONTHS.year, MONTHS.month], names=["year", "month"])),
+        (100 * FINANCE).rename("high growth"),
+        (2 * FINANCE).rename("customer growth"),
         FINANCE.rename("monthly active users"),
         (2 * FINANCE).rename("load (%)"),
         FINANCE.to_timestamp().rename_axis("month").reset_index(),
@@ -142,6 +184,11 @@ def test_a_file_is_found_beside_its_plan_and_kept(growth, tmp_path):
         (pd.Series(0.03, MONTHS), "percentage"),
         (pd.Series(0.03, MONTHS, name="MoM"), "percentage"),
         (pd.Series(3.0, MONTHS, name="monthly growth"), "percentage"),
+        (pd.Series(8.0, MONTHS, name="growth_pct"), "percentage"),
+        (pd.Series(1.0, MONTHS, name="growth_pct"), "percentage"),
+        (pd.Series(8.0, MONTHS, name="Percent"), "percentage"),
+        (pd.Series(8.0, MONTHS, name="customer growth"), "percentage"),
+        (pd.Series(8.0, MONTHS, name="CustomerGrowthRate"), "percentage"),
         (pd.Series([50, 60, 70], pd.period_range("2026Q4", periods=3, freq="Q")), "one row per month"),
         (pd.Series(range(1, 61), pd.date_range("2026-12-01", periods=60)), "several figures"),
         (pd.DataFrame({"staff": 20, "customers": FINANCE}), "workload.growth.column"),
@@ -172,12 +219,30 @@ def test_an_event_multiplies_the_figure_of_its_month():
     assert plan.forecast().to_frame()["peak_p50"][3] == pytest.approx(3 * 5000 * 90 / 50)
 
 
-def test_the_figures_replace_the_season_of_a_history():
+@pytest.fixture(scope="module")
+def busy_july():
     dates = pd.date_range("2025-01-01", "2026-12-31")
     history = pd.Series(5000 * (1 + 0.2 * np.cos(2 * np.pi * (dates.day_of_year - 196) / 365)), dates, name="peak rps")
-    plan = simple({"history": history})
+    return simple({"history": history}, events={"Sale": {"times": 3, "in": "2027-07-31"}}), simple({"history": history})
+
+
+def test_counts_of_customers_keep_the_season_of_a_history(busy_july):
+    customers = pd.Series(100 * 1.3 ** (np.arange(13) / 12), MONTHS, name="customers")
+    for plan in busy_july:
+        peaks, stated_peaks = (
+            plan.replace(growth=growth).forecast(13).to_frame()["peak_p50"].to_numpy() for growth in (customers, 0.3)
+        )
+        assert peaks == pytest.approx(stated_peaks, rel=0.005)
+        assert peaks[7] > 1.4 * 1.3 ** (7 / 12) * peaks[0]
+
+
+def test_other_figures_replace_the_season_and_say_so(busy_july):
+    _, plan = busy_july
     today = plan.value("rate") * plan.value("peak")
-    assert peaks_of(plan.replace(growth=FINANCE)) == pytest.approx(today * PEAKS / 10_000)
+    with_orders = plan.replace(growth=(FINANCE * MONTHS.days_in_month).rename("orders per month"))
+    assert peaks_of(with_orders) == pytest.approx(today * PEAKS / 10_000)
+    assert says(str(with_orders.forecast()), snapshot("replace the season of the history"))
+    assert peaks_of(with_orders.replace(growth=0.3)) == pytest.approx(peaks_of(plan.replace(growth=0.3)))
 
 
 def test_sensitivity_varies_the_growth_and_keeps_the_shape():

@@ -519,3 +519,20 @@ def test_a_currency_is_no_change_for_a_review_or_a_stored_sweep(tmp_path):
     in_euros = read_plan(write(path, STEADY, "€1200"))
     assert library_digest(in_euros) == library_digest(plain) is not None
     assert not differences(inputs_of(plain), inputs_of(in_euros))
+
+
+@pytest.mark.slow
+def test_a_fleet_keeps_what_each_forecast_assumes_about_its_growth():
+    days = pd.date_range("2026-01-01", "2026-12-31")
+    growth = 1.3 ** (np.arange(len(days)) / 365)
+    load = {"history": pd.Series(5000 * growth + 50 * (days.day % 2), days, name="peak rps")}
+    budget = pd.Series([100] * 6 + [180], pd.period_range("2026-12", periods=7, freq="M"), name="orders")
+    plans = [
+        plan("Fixed", load | {"data": "10 GB"}),
+        plan("Measured", load | {"data_history": pd.Series(1e10 * growth, days, name="bytes")}),
+        plan("Planned", STEADY | {"as_of": "2026-12-31", "growth": budget}),
+    ]
+    text = " ".join(str(sm.forecast(plans)).split())
+    assert re.findall(r"- ([^.]*): Data is assumed not to grow", text) == ["Fixed"]
+    assert says(text, snapshot("Planned: The last figure, of June 2027"))
+    assert says(text, snapshot("Planned: In workload.growth"))

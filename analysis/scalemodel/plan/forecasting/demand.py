@@ -135,15 +135,15 @@ def kept_spikes(timeline: Timeline, months: int) -> Floats:
 
 def kept_season(timeline: Timeline, months: int) -> tuple[Floats, Floats]:
     """Return the factors on the mean and on the peak of each month of a stated growth, or 1 if it is steady."""
+    factors = np.ones(months)
     if (planned := timeline.planned) is not None:
         calendar = Calendar.of(timeline)
         levels = np.array([planned.level_in(calendar.first + row) for row in range(months)])
         factors = levels / (1 + planned.growth) ** calendar.ends(months)
+    if (season := timeline.kept_season) is None:
         return factors, factors
-    season = timeline.kept_season
-    if season is None:
-        return np.ones(months), np.ones(months)
-    return _by_row(timeline, months, season.means, neutral=1.0), _by_row(timeline, months, season.peaks, neutral=1.0)
+    of_mean, of_peak = (_by_row(timeline, months, part, neutral=1.0) for part in (season.means, season.peaks))
+    return factors * of_mean, factors * of_peak
 
 
 def _by_row(timeline: Timeline, months: int, by_calendar_month: Sequence[float], *, neutral: float) -> Floats:

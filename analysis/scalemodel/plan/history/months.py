@@ -20,6 +20,7 @@ MONTH_NAMES = (
 )
 
 _ISO = re.compile(r"\d{4}-(?:\d\d-\d\d|W\d\d)")
+DIGITS_OF_MONTH = re.compile(r"(?:199|20\d)\d(?:0[1-9]|1[0-2])(?:\.0)?")
 _NUMBER = re.compile(r"\d+(?:\.\d*)?(?:[eE]\+?\d+)?")
 
 
@@ -69,6 +70,8 @@ def parse_times(
     first = texts[0]
     if spell_dates(texts):
         return dates.local_seconds([f"{text[:8]}T{text[8:]:0<4}" for text in texts])
+    if all(map(DIGITS_OF_MONTH.fullmatch, texts)):
+        return dates.local_seconds([f"{text[:4]}-{text[4:6]}" for text in texts])
     if _NUMBER.fullmatch(first) and not dates.is_month(first) and not re.fullmatch(r"(?:19|20)\d{6}", first):
         try:
             return from_numbers(np.array(texts, float)), np.zeros(len(texts))

@@ -14,6 +14,7 @@ from ..._tables.column_units import rate_in_cell, unit_in_name, words_of
 from ...errors import InputError
 from ...units import days
 from .history import HistorySource, choose_series, month_lengths
+from .later_years import unusual_offsets, yearly_growth
 from .months import date_of, month_name, month_of
 from .readers import series_in
 from .reading import IN_MEMORY
@@ -25,6 +26,7 @@ MAX_YEARLY_FACTOR = 1000
 """The limit of a stated growth applies to the figures too."""
 
 CHANGE_WORDS = frozenset({"growth", "change", "increase", "mom", "yoy"})
+PERCENT = re.compile(r"%|percent|\bpct\b")
 
 
 class PlannedLoad(NamedTuple):
@@ -43,6 +45,10 @@ class PlannedLoad(NamedTuple):
         How they were read.
     is_assumed : bool
         Whether nothing says if they are totals of a month.
+    is_level : bool
+        Whether they count customers or the like. Such a count lacks the season of the load.
+    unusual : tuple of float
+        The figure of each of the last 12 rows as a multiple of its usual level. Empty if all are usual.
     """
 
     first: int
@@ -51,6 +57,8 @@ class PlannedLoad(NamedTuple):
     source: str
     text: str
     is_assumed: bool = False
+    is_level: bool = False
+    unusual: tuple[float, ...] = ()
 
     @property
     def last(self) -> int:
@@ -58,7 +66,9 @@ class PlannedLoad(NamedTuple):
         return self.first + len(self.levels) - 1
 
     def level_in(self, month: int) -> float:
-        """Return the load of a month. After the last figure, `growth` continues.
+        """Return the load of a month. After the last figure, `growth` continues from the usual level.
+
+        An unusual month returns in the same month of each later year.
 
         Examples
         --------
@@ -66,8 +76,23 @@ class PlannedLoad(NamedTuple):
         >>> [planned.level_in(month) for month in (0, 1, 12, 24)]
         [1.0, 1.5, 2.0, 4.0]
         """
-        known_month = min(max(month, self.first), self.last)
-        return float(self.levels[known_month - self.first] * (1 + self.growth) ** (max(month - self.last, 0) / 12))
+        if month <= self.last:
+            return self.levels[max(month - self.first, 0)]
+        months_after = month - self.last
+        factors = (*[1.0] * 12, *self.unusual)[-12:]
+        usual_level = self.levels[-1] / factors[-1] * (1 + self.growth) ** (months_after / 12)
+        return float(usual_level * factors[(months_after - 1) % 12])
+
+    @property
+    def last_month_text(self) -> str:
+        """Say that the last figure is not the level of later months. Empty if it is."""
+        if not self.unusual or self.unusual[-1] == 1:
+            return ""
+        side = "above" if self.unusual[-1] > 1 else "below"
+        return (
+            f"The last figure, of {month_name(self.last)}, is {abs(self.unusual[-1] - 1):.0%} {side} the usual level, "
+            "so it counts as a season. If the change will last, add the next two months."
+        )
 
 
 class _Column(NamedTuple):
@@ -76,6 +101,7 @@ class _Column(NamedTuple):
     name: str
     months: tuple[int, ...]
     values: tuple[float, ...]
+    is_level: bool
     is_total: bool
     is_assumed: bool
     is_percentage: bool
@@ -101,7 +127,18 @@ def read_planned(source: HistorySource, first: int) -> PlannedLoad:
     is_assumed = any(column.is_assumed for column in columns)
     if is_assumed:
         text += f' If each figure is the total of its month, set {KEY}.per = "1 month".'
-    planned = PlannedLoad(first, tuple(levels.tolist()), _growth(columns, first, levels), name, text, is_assumed)
+    logs = np.log([*_earlier_levels(columns, first), *levels])
+    offsets = unusual_offsets(logs)[-12:]
+    planned = PlannedLoad(
+        first=first,
+        levels=tuple(levels.tolist()),
+        growth=yearly_growth(logs, len(levels) - 1),
+        source=name,
+        text=text,
+        is_assumed=is_assumed,
+        is_level=all(column.is_level for column in columns),
+        unusual=tuple(np.exp(offsets).tolist()) if offsets.any() else (),
+    )
     if max(levels.max(), 1 + planned.growth) > MAX_YEARLY_FACTOR:
         raise InputError(
             f"{KEY} {quoted(source.name)}: the figures must rise less than {MAX_YEARLY_FACTOR:,}-fold, in all and "
@@ -110,21 +147,14 @@ def read_planned(source: HistorySource, first: int) -> PlannedLoad:
     return planned
 
 
-def _growth(columns: tuple[_Column, ...], first: int, levels: Floats) -> float:
-    """Return the growth of the first year. A fall counts as no growth.
-
-    Fewer months are compounded to a year, but to no more than with the earlier rows that complete the year. Otherwise
-    the rise from October to December would go on for ever.
-    """
-    months = min(len(levels) - 1, 12)
-    factor = levels[months] ** (12 / months)
+def _earlier_levels(columns: tuple[_Column, ...], first: int) -> list[float]:
+    """Return the rows just before the first month as multiples of it, back to a gap or a 0."""
     figures = [dict(zip(column.months, column.values, strict=True)) for column in columns]
-    for start in range(first + months - 12, first):
-        if all(by_month.get(start, 0) > 0 for by_month in figures):
-            earliest, last = (sum(by_month[month] for by_month in figures) for month in (start, first + months))
-            factor = min(factor, (last / earliest) ** (12 / (first + months - start)))
-            break
-    return max(round(float(factor) - 1, 12), 0.0)
+    start = first
+    while all(by_month.get(start - 1, 0) > 0 for by_month in figures):
+        start -= 1
+    *totals, today = (sum(by_month[month] for by_month in figures) for month in range(start, first + 1))
+    return [total / today for total in totals]
 
 
 def _columns(source: HistorySource) -> tuple[_Column, ...]:
@@ -145,31 +175,35 @@ def _column(series: Series, per: float | None) -> _Column:
     period = per or (cell_unit and cell_unit.seconds) or name_unit.seconds
     words = words_of(series.unit_name)
     # "Monthly active users" is a level, whatever the length of the month.
-    is_level = per is None and re.search(r"\b(?:users|customers|subscribers|accounts)\b", words)
+    is_level = per is None and bool(re.search(r"\b(?:users|customers|subscribers|accounts)\b", words))
     is_total = not is_level and (27 * days < period < 32 * days if period else series.is_sum or words == "requests")
     rates = values * (1.0 if samples.unit else name_unit.multiple) / (month_lengths(times) if is_total else 1.0)
     return _Column(
         name=series.names[0],
         months=tuple(month_of(date_of(day)) for day in times // days),
         values=tuple(rates.tolist()),
+        is_level=is_level,
         is_total=is_total,
         is_assumed=not (is_level or is_total or period),
-        is_percentage=_is_change(words, values) or bool(re.search(r"%|percent", f"{samples.unit} {series.unit_name}")),
+        is_percentage=_is_change(words, values) or bool(PERCENT.search(f"{samples.unit} {series.unit_name} {words}")),
     )
 
 
 def _is_change(words: str, values: Floats) -> bool:
-    """Return whether a column has rates of growth: by a name that says nothing else, or by fractions.
+    """Return whether a column has rates of growth: by its name, and by how small its values are.
 
     Examples
     --------
     >>> _is_change("monthly growth", np.array([3.0])), _is_change("customers in millions", np.array([0.4]))
     (True, False)
+    >>> _is_change("customer growth", np.array([8.0])), _is_change("high growth", np.array([8000.0]))
+    (True, False)
     """
     names = set(words.split()) - {"value", "monthly", "rate"}
     if (np.abs(values) < 1).all():
         return not names or bool(names & CHANGE_WORDS)
-    return bool(names) and names <= CHANGE_WORDS
+    ends_in_change = not CHANGE_WORDS.isdisjoint(words.removesuffix(" rate").split()[-1:])
+    return (bool(names) and names <= CHANGE_WORDS) or bool(ends_in_change and (values < 100).all())
 
 
 def _levels(columns: tuple[_Column, ...], first: int) -> Floats:
@@ -195,7 +229,8 @@ def _figures(column: _Column, months: range) -> list[float]:
             f"the column {name} has no figure for {month_name(months[0])}, whose row stands for today's load: give one "
             "row per month from then on, or set workload.as_of to a day in a month that the file has"
         )
-    if column.is_percentage and figures[months[0]] not in (1, 100):
+    is_index = figures[months[0]] == 100 or (figures[months[0]] == 1 and set(figures.values()) != {1})
+    if column.is_percentage and not is_index:
         raise InputError(f"the column {name} is a percentage: give the figure of each month, such as its customers")
     for month in months:
         if month not in figures:

@@ -33,6 +33,8 @@ JSON_START = re.compile(rb"\s*(?:\{|\[\s*[{\]])")
 
 TIME_COLUMNS = ("time", "timestamp", "date", "datetime", "day", "week", "month", "ts", "ds", "period")
 
+BARE_MONTH = re.compile(r"\s*(?:\d\d?(?:\.0)?|\D+)\s*")
+
 
 def series_in(
     path: Path | bytes, dates: str | None = None, decimal: str | None = None, *, of_sizes: bool = False
@@ -79,27 +81,33 @@ def _series_of_table(table: Table, size: int, date_order: str | None, *, of_size
         (name for name in table.names if name != time_name and _is_time_of_day_column(examples[name])), None
     )
 
+    year_column = _year_column(table, time_name)
+    second_time_column = year_column or clock_column or time_name
+
     def rows(*names: str) -> Iterator[Any]:
         return _rows(table, size, time_name, names)
 
     numeric_columns = [
         name
         for name in non_time_columns
-        if name in numeric_columns or _has_later_numbers(list(rows(clock_column or time_name, name)))
+        if name in numeric_columns or _has_later_numbers(list(rows(second_time_column, name)))
     ]
     label_columns = [name for name in non_time_columns if name not in numeric_columns]
     value_column = table.find("value")
     if label_columns and value_column not in numeric_columns:
-        label_columns = _distinguishing_columns(label_columns, rows(clock_column or time_name, *label_columns))
+        label_columns = _distinguishing_columns(label_columns, rows(second_time_column, *label_columns))
 
     groups = list(dict.fromkeys(row[1:] for row in rows(*label_columns))) if label_columns else []
-    series_cells = SeriesCells(rows, numeric_columns, clock_column or time_name, label_columns if groups[1:] else ())
+    series_cells = SeriesCells(rows, numeric_columns, second_time_column, label_columns if groups[1:] else ())
 
     def read(name: str, group: tuple[str, ...]) -> Samples:
         times = []
         texts = []
-        for date, clock, text in series_cells.of(name, group):
-            times.append(f"{date} {clock}" if clock_column else date.strip())
+        for date, rest, text in series_cells.of(name, group):
+            if year_column:
+                times.append(f"{date.strip()}/{rest.strip()}".replace(".0", ""))  # a frame can hold both as floats
+            else:
+                times.append(f"{date} {rest}" if clock_column else date.strip())
             texts.append(text)
         if not times:
             return NO_SAMPLES
@@ -122,6 +130,12 @@ def _series_of_table(table: Table, size: int, date_order: str | None, *, of_size
                 yield Series(
                     (f"{name} {label}", name, label, *group), partial(read, name, group), unit_name, may_be_sums
                 )
+
+
+def _year_column(table: Table, time_name: str) -> str | None:
+    """Return the column of years, if the time column has only a month's number or name."""
+    has_bare_months = plain(time_name) == "month" and all(map(BARE_MONTH.fullmatch, table.examples(time_name)[:1]))
+    return table.find("year") if has_bare_months else None
 
 
 def _distinguishing_columns(label_columns: Sequence[str], rows: Iterator[tuple[str, ...]]) -> list[str]:

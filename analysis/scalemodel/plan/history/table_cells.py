@@ -22,7 +22,7 @@ class SeriesCells:
     columns : sequence of str
         The columns with values.
     clock_column : str
-        The column with the time of day, or else that of the date.
+        The column with the time of day or the year, or else that of the date.
     label_columns : sequence of str
         The columns whose cells name the group of a row.
     """

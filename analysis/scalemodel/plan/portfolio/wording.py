@@ -13,7 +13,7 @@ from ..forecasting import step_wording
 from ..forecasting.limit_wording import limit_columns
 from ..forecasting.outlook import plan_outlook
 from ..forecasting.steps import ScaleDown, as_orders
-from ..forecasting.wording import deciding_spikes
+from ..forecasting.wording import deciding_spikes, growth_caveats
 from ..history.months import month_name, month_of
 from ..wording.note import texts_of
 from ..wording.text import counted, joined, listed, money
@@ -174,6 +174,9 @@ def _assumptions(analysis: PortfolioAnalysis, member: PlanForecast) -> Iterator[
         yield "No growth is known, so the load and the cost are constant."
     elif member.plan._timeline.start is None:
         yield "No date is stated, so the forecast starts today."
-    yield from (reading.text for reading in member.plan._timeline.readings if reading.is_assumed)
+    timeline = member.plan._timeline
+    yield from (file.text for file in (*timeline.readings, timeline.planned) if file and file.is_assumed)
+    yield timeline.pattern_text
+    yield from growth_caveats(member.outlook)
     yield from texts_of(member.forecast._analysis.evaluation._caveats.doubts)
     yield deciding_spikes(member.outlook)

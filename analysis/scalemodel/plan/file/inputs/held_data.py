@@ -27,7 +27,7 @@ from ....topology import Topology
 from ....workload import traced
 from ....workload.operations import DELETES
 from ....workload.traced import Recording, first_rows
-from ...history.months import is_time
+from ...history.months import DIGITS_OF_MONTH, is_time
 from ...history.reading import IN_MEMORY
 from ..tables.observed import SAMPLED_KINDS
 from .normalise import QUANTILES
@@ -155,7 +155,9 @@ def _has_dates(value: Any) -> bool:
     """Return whether a growth is figures by month. Another Series holds its quantiles, or choices to compare."""
     if not _check.is_series(value):
         return _check.is_frame(value)
-    return isinstance(value.index, pd.PeriodIndex) or any(is_time(str(label)) for label in value.index[:1])
+    if isinstance(value.index, pd.PeriodIndex) or "month" in (str(name).lower() for name in value.index.names):
+        return True
+    return any(is_time(label) or DIGITS_OF_MONTH.fullmatch(label) for label in map(str, value.index[:1]))
 
 
 def _history(value: Any, key: str) -> HeldData:
