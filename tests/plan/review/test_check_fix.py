@@ -199,13 +199,14 @@ def test_a_file_from_windows_keeps_its_mark_and_its_line_endings(tmp_path):
     ("edits", "passed"),
     [
         (NEW_RATE, True),
+        ({"24_000": "60_000", "46_000": "115_000", "= 5_000": "= 12_500"}, False),
         ({"24_000": "28_000", "46_000": "56_000"}, False),
         ({"24_000": "28_000", "46_000": "56_000", "5_000": '5_000\nread_p99 = "7 ms"'}, False),
         (NEW_RATE | SHRINK | {"\nnodes = 12": "\nnodes = 6"}, False),
     ],
-    ids=["rate and IOPS", "rate alone", "rate and an added figure", "shrink"],
+    ids=["rate and IOPS", "forgotten CPU", "rate alone", "rate and an added figure", "shrink"],
 )
-def test_another_rate_with_another_measurement_is_new_but_pays_for_no_shrink(propose, edits, passed):
+def test_the_same_cpu_at_another_rate_passes_only_if_the_old_observation_meets_the_targets(propose, edits, passed):
     propose(CARTS, edits)
     result = review()
     assert (result["passed"], bool(result["problems"])) == (passed, not passed)
