@@ -55,3 +55,27 @@ def test_a_system_that_misses_its_targets_is_warned_too():
 @pytest.mark.parametrize("db", [{"attempts": 1}, {"nodes": 3}])
 def test_no_warning_without_retries_or_where_it_is_overloaded_anyway(db):
     assert "Risk" not in shop(**db).evaluate().verdict
+
+
+def three_tiers(web, api):
+    """At the peak, three attempts are 150% of what the store can serve."""
+    tier = {"nodes": 6, "capacity": 800, "latency": "2 ms", "routing": "least"}
+    return Plan.of(
+        workload={"peak": 2},
+        requests={"GET /": {"rate": 600, "service": "web", "calls": ["api"]}},
+        services={"web": tier | web, "api": tier | {"calls": ["db"]} | api},
+        stores={"db": {"nodes": 3, "capacity": 800, "latency": "3 ms", "timeout": "1 s", "attempts": 3}},
+    )
+
+
+@pytest.mark.slow
+def test_threads_at_the_front_bound_a_storm_two_calls_below():
+    plan = three_tiers({"threads": 16}, {})
+    assert plan.evaluate().holds
+    assert recovered(plan.replace(**{"requests.GET /.rate": 1200, "workload.peak": 1}))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("web", "api"), [({}, {}), ({"threads": 16}, {"timeout": "2 s"}), ({"threads": 500}, {})])
+def test_a_storm_fails_without_few_threads_or_behind_a_timeout(web, api):
+    assert three_tiers(web, api).evaluate()._decision.failure.target.metric.name == "retry_load"

@@ -5,7 +5,7 @@ cluster's plan. The sources of their rules are in that package.
 """
 
 import math
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
@@ -77,8 +77,19 @@ def max_open_calls(system: System, nodes: Mapping[str, int], name: str) -> float
 
     A consumer has none: it takes a message when it is free, and the backlog waits in the queue without a timeout.
     """
-    if system._is_consumer(name):
-        return 0.0
+
+    @cache
+    def open_calls(callee: str) -> float:
+        return _open_calls_of(system, nodes, callee, open_calls)
+
+    return 0.0 if system._is_consumer(name) else open_calls(name)
+
+
+def _open_calls_of(system: System, nodes: Mapping[str, int], name: str, open_calls: Callable[[str], float]) -> float:
+    """Return the most open calls of a component, given those of its callers.
+
+    A caller works on no more calls than are open at it, unless its own callers give up and leave it the work.
+    """
     if any(request.service == name for request in system.requests):
         return math.inf
     callee = system.parts[name]
@@ -96,7 +107,9 @@ def max_open_calls(system: System, nodes: Mapping[str, int], name: str) -> float
         )
         by_threads = caller.threads * copies if caller.threads else math.inf
         by_pool = caller.pools[name] * nodes[name] if name in caller.pools else math.inf
-        total += max(nodes[caller.name], 1) * min(by_threads, by_pool)
+        is_held_by_callers = math.isinf(caller.timeout) and not system._is_consumer(caller.name)
+        by_callers = open_calls(caller.name) * max(copies, 1) if is_held_by_callers else math.inf
+        total += min(max(nodes[caller.name], 1) * min(by_threads, by_pool), by_callers)
     return total
 
 
