@@ -190,3 +190,19 @@ def test_searches_comparisons_and_forecasts_report_the_estimate():
         ),
     )
     assert forecast.notes[-1].startswith("Not checked: network")
+
+
+@pytest.mark.slow
+def test_two_variations_of_one_assumption_state_it_once():
+    cluster = {"nodes": 12, "machine": "i4i.2xlarge"}
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 40_000, "peak": 2, "read_fraction": 0.8, "data": "2 TB", "object_bytes": 1000, "alpha": 0.4},
+        cluster=cluster | {"zones": 3},
+        observed=cluster | {"rate": 24_000, "cpu": "30%", "iops": 3000},
+        targets=TARGETS,
+    )
+    text = " ".join(str(plan.evaluate()).split())
+    assert (text.count("as much CPU time"), text.count("observed.cpu")) == (1, 1)
+    assert says(text, snapshot("the plan passes"))
+    assert says(text, snapshot("the recommended option is not enough"))

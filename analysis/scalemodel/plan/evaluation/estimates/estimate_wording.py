@@ -76,12 +76,18 @@ def shortfall_clause(estimates: Sequence[Estimate]) -> str:
 
 
 def named_estimates(estimates: Sequence[Estimate]) -> list[Estimate]:
-    """Return one estimate for each guess that an answer names. A guess can have an estimate at each of its ends.
+    """Return one estimate for each guess that an answer names. A guess can have an estimate at each of several ends.
 
     After the first guess, one with which the advised design misses a target has priority.
     """
     ranked = [*estimates[:1], *sorted(estimates[1:], key=lambda estimate: not estimate.is_shortfall)]
-    return list({estimate.variation: estimate for estimate in ranked}.values())[:MAX_GUESSES_NAMED]
+    return list({_guess_of(estimate): estimate for estimate in ranked}.values())[:MAX_GUESSES_NAMED]
+
+
+def _guess_of(estimate: Estimate) -> tuple[str, ...]:
+    """Return what identifies the guess of an estimate. Variations of one assumed value are one guess."""
+    variation = estimate.variation
+    return (variation.name, variation.premise_for(), *variation.components)
 
 
 def estimate_sentence(
@@ -97,12 +103,12 @@ def estimate_sentence(
         return ""
     result = "The advice" if all(estimate.decides == "advice" for estimate in estimates) else "This"
     first, *others = named
-    harmful_guesses = {estimate.variation for estimate in estimates if estimate.is_shortfall}
+    harmful_guesses = {_guess_of(estimate) for estimate in estimates if estimate.is_shortfall}
     sentences = [_assumption_text(f"{result} assumes", first, estimates)]
     for other in others:
         text = _assumption_text("It also assumes", other, estimates)
         # A short answer leaves out details, but it must still say that the advice can fall short.
-        is_only_warning = other.variation in harmful_guesses and first.variation not in harmful_guesses
+        is_only_warning = _guess_of(other) in harmful_guesses and _guess_of(first) not in harmful_guesses
         sentences.append(text if is_only_warning else Detail(text))
     asked_keys = keys_to_state(unconfirmed).keys()
     unasked = [estimate for estimate in named if not asked_keys >= set(estimate.missing_keys)]
@@ -111,7 +117,7 @@ def estimate_sentence(
 
 def _assumption_text(opening: str, estimate: Estimate, estimates: Sequence[Estimate]) -> str:
     """State the assumed value of a guess, and what happens at its ends."""
-    return joined(f"{opening} {_premise_of(estimate)}.", _outcomes_text(estimates, estimate.variation))
+    return joined(f"{opening} {_premise_of(estimate)}.", _outcomes_text(estimates, _guess_of(estimate)))
 
 
 def _actions(named: Sequence[Estimate], *, with_keys: bool) -> list[str]:
@@ -141,9 +147,9 @@ def _premise_of(estimate: Estimate) -> str:
     return f"{premise} for {_names(alike)}" + (f", and the defaults for {_names(others)}" if others else "")
 
 
-def _outcomes_text(estimates: Sequence[Estimate], variation: Variation[Any]) -> str:
+def _outcomes_text(estimates: Sequence[Estimate], guess: tuple[str, ...]) -> str:
     """Say what happens at each end of a guess that decides an answer."""
-    own_estimates = (estimate for estimate in estimates if estimate.variation is variation)
+    own_estimates = (estimate for estimate in estimates if _guess_of(estimate) == guess)
     outcomes = {estimate.end_text: estimate.outcome for estimate in own_estimates}
     return joined(*(f"With {end}, {outcome}." for end, outcome in outcomes.items()))
 
