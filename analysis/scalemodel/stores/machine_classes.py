@@ -50,6 +50,8 @@ class Family(NamedTuple):
         The EC2 family, if it has another name.
     verified : bool
         False if no published price is known, and the factor is that of a similar family.
+    has_data_tiering : bool
+        Whether an in-memory store keeps values on the SSD of these classes.
     """
 
     name: str
@@ -59,6 +61,7 @@ class Family(NamedTuple):
     engine_factor: float | None = None
     hardware: str = ""
     verified: bool = True
+    has_data_tiering: bool = False
 
 
 @dataclass(frozen=True, eq=False)
@@ -193,7 +196,7 @@ ELASTICACHE_CLASSES = MachineClasses(
         Family("m8g", UP_TO_16X, 1.93, verified=False),
         Family("r5", (*WITHOUT_8X, "24xlarge"), 1.712, 0.45),
         Family("r6g", UP_TO_16X, 2.04, 0.45),
-        Family("r6gd", XLARGE_TO_16X, 3.39, 0.45),
+        Family("r6gd", XLARGE_TO_16X, 3.39, 0.45, has_data_tiering=True),
         Family("r7g", UP_TO_16X, 2.04),
         Family("r8g", UP_TO_16X, 2.04, verified=False),
     ),
@@ -208,7 +211,7 @@ MEMORYDB_CLASSES = MachineClasses(
     (
         Family("t4g", ("small", "medium"), 2.87),
         Family("r6g", UP_TO_16X, 3.06),
-        Family("r6gd", UP_TO_8X[1:], 4.01),
+        Family("r6gd", UP_TO_8X[1:], 4.01, has_data_tiering=True),
         Family("r7g", UP_TO_16X, 2.88),
     ),
     reserved=0.45,

@@ -293,3 +293,17 @@ def test_a_pattern_for_every_family_skips_burstable_machines_and_estimated_price
     assert not {"db.t4g.large", "db.r8g.large"} & set(candidates("db.m5.large", "*"))
     assert {"db.t4g.large", "db.r8g.large"} <= set(candidates("db.m5.large", "t4g.*", "db.r8g.*"))
     assert "db.t4g.large" in candidates("db.t3.large", "db.*")
+
+
+@pytest.mark.parametrize(
+    ("system", "machine", "has_tiering"),
+    [
+        ("elasticache", "cache.r6gd.xlarge", True),
+        ("memorydb", "db.r6gd.xlarge", True),
+        ("elasticache", "cache.r6g.xlarge", False),
+        ("redis", "r6gd.xlarge", False),
+    ],
+)
+def test_only_a_class_with_data_tiering_holds_more_than_its_memory(system, machine, has_tiering):
+    design = plan(system, machine, nodes=6, disk="99 GiB").design
+    assert design.disk == (99 * 2**30 if has_tiering else design.node.usable_memory)

@@ -116,6 +116,8 @@ class MachineType:
         The prices that are estimates: "on-demand", "reserved" or both.
     is_on_demand, in_usd : bool
         Whether a user's price list says that `on_demand` is on demand, and that its prices are in dollars.
+    has_data_tiering : bool
+        Whether the product's in-memory store also keeps values on the machine's SSD.
     """
 
     name: str
@@ -141,6 +143,7 @@ class MachineType:
     unverified: tuple[Pricing, ...] = ()
     is_on_demand: bool = False
     in_usd: bool = False
+    has_data_tiering: bool = False
 
     def price(self, pricing: Pricing = "reserved") -> float:
         """Return the price per year; without a reserved price, the price on demand."""

@@ -109,6 +109,7 @@ class Offering:
             on_demand=on_demand,
             reserved=float(round(on_demand * reserved_share)) if reserved_share else None,
             unverified=tuple(unverified),
+            has_data_tiering=family.has_data_tiering,
             dated="2025-12",
             source="moto aws-price-watcher",
         )

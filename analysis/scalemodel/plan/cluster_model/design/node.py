@@ -132,6 +132,8 @@ class Node:
 
     def space(self, placing: Placing) -> float | None:
         """Return the bytes that the node can store; None where that is unknown, or a volume grows with the data."""
+        if self.disk and self.machine is not None and self.machine.has_data_tiering:
+            return self.disk
         if placing.in_memory:  # `disk` is a limit such as maxmemory, or a volume that holds only the snapshots
             return min(filter(None, (self.disk, self.usable_memory)), default=None)
         return self.disk or (self.machine.disk if self.machine and placing.storage is None else None)
