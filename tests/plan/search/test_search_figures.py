@@ -3,8 +3,10 @@
 import math
 
 import numpy as np
+import pandas as pd
 import pytest
 from inline_snapshot import snapshot
+from scipy import stats
 from wording import says
 
 from scalemodel.plan import Plan, optimize_robust, sensitivity
@@ -165,3 +167,18 @@ def test_the_robust_design_is_a_quantile_of_the_scenarios(uncertain):
     assert hedge.probability == (costs[best] <= hedge.cost).mean()
     assert hedge.hedge.current_kept == (nodes[0] <= 12).mean()
     assert hedge.table["cost"].tolist() == sorted(robust_costs)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "measured", [pd.Series(pd.to_timedelta(np.geomspace(0.5, 5, 2000), "ms")), stats.lognorm(0.5, scale=0.001)]
+)
+def test_a_measured_latency_is_held_and_percentiles_are_varied(measured, tmp_path):
+    plan = even(
+        workload={"rate": 5000, "read_fraction": 0.5},
+        latency={"read": measured, "write": {"p50": "1 ms", "p99": "4 ms"}},
+        targets={"read_p99": "40 ms", "write_p99": "40 ms"},
+    )
+    assert {"latency.read", "latency.write"} & set(plan.sensitivity().to_frame()["key"]) == {"latency.write"}
+    plan.report(tmp_path / "report.html")
+    assert "<html" in (tmp_path / "report.html").read_text(encoding="utf-8")

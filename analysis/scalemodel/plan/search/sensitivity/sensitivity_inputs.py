@@ -8,6 +8,7 @@ from heapq import nlargest
 from typing import Any, NamedTuple
 
 from ...._base.unit_names import Kind
+from ...._io.files import HeldData
 from ...._values.quantity import quantity
 from ....services.components import Part, Request, System
 from ....services.queue_rules import QueueRules
@@ -283,6 +284,8 @@ def input_around(key: str, value: float, swing: float, minimum: float = 0.0, max
 
 def scaled_input(key: str, value: Any, low: float, high: float, kind: Kind = "seconds") -> Iterator[VariedInput]:
     """Yield an input with multiples of its value, or of the values of its table, unless these are not all amounts."""
+    if isinstance(value, HeldData):
+        return  # samples or a distribution, for which no number stands
     if not isinstance(value, Mapping):
         yield VariedInput(key, low * quantity(value, kind, key), high * quantity(value, kind, key))
         return
