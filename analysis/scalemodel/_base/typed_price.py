@@ -1,5 +1,6 @@
 """A price that is an ordinary number, but remembers the currency with which it was typed."""
 
+import re
 from typing import Any
 
 import numpy as np
@@ -48,7 +49,8 @@ def in_currency_of(old_price: Any, number: Any) -> Any:
     currency = currency_in(typed_text(old_price))
     if currency and isinstance(number, np.number):
         number = number.item()
-    return with_currency(number, f"{number} {currency} / year") if currency else number
+    digits = re.sub(r"\.\d{3}$", r"\g<0>0", str(number))  # in a text, 234.567 could be 234,567
+    return with_currency(number, f"{digits} {currency} / year") if currency else number
 
 
 def typed_text(price: Any) -> str:

@@ -56,3 +56,9 @@ def test_a_range_from_zero_is_sized_for_its_upper_end(p50, events):
 def test_only_a_growth_may_start_at_zero():
     with pytest.raises(InputError, match=r"workload\.rate: p5 must be a positive number"):
         ranged(0, 0.4, 1).replace(rate={"p5": 0, "p50": 1000, "p95": 2000})
+
+
+@pytest.mark.parametrize("growth", [{"p50": 0.3, "p95": 0.6}, {"p10": "10%", "p50": "30%", "p90": "50%"}])
+def test_a_range_without_one_of_its_quantiles_is_told_which_it_needs(growth):
+    with pytest.raises(InputError, match="must have p5, p50 and p95"):
+        ranged(0.1, 0.3, 0.6).replace(growth=growth)

@@ -101,6 +101,10 @@ def sentence(errors: ValidationError, tables: type[BaseModel]) -> str:
         table = key_path.partition(".")[0]
         component_table = table if table in tables.model_fields and _has_user_named_entries(tables, table) else ""
         prefix = f"{key_path}." if key_path else ""
+        if key_path == "workload.growth" and re.fullmatch(r"p\d+", str(error["loc"][-1])):
+            return (
+                f'a range of {key_path} must have p5, p50 and p95, such as {{ p5 = "10%", p50 = "30%", p95 = "60%" }}'
+            )
         if message := misleading_key_message(f"{prefix}{error['loc'][-1]}", tables):
             return message
         return prefix + unknown_key_message(str(error["loc"][-1]), allowed_keys, tables, component_table)
