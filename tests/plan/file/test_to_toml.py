@@ -367,6 +367,7 @@ def test_a_file_that_was_only_written_again_is_no_obstacle(folder):
 
 @pytest.mark.parametrize("price", [234.567, 234.56, 1234.567, 234])
 def test_a_replaced_price_in_a_currency_is_saved(price, tmp_path):
-    plan = Plan.of(**SMALL | {"cluster": SMALL["cluster"] | {"price": "€100 / month"}}).replace(price=price)
+    plan = Plan.of(**SMALL | {"cluster": SMALL["cluster"] | {"price": "€100 / month"}})
+    plan = plan.replace(**{"cluster.price": price})
     plan.to_toml(tmp_path / "plan.toml")
     assert read_plan(tmp_path / "plan.toml").design.price == price
