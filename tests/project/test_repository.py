@@ -18,6 +18,7 @@ import yaml
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 from paths import ROOT, TEST_PLANS
+from repositories import PLAN, SMALL, start_repository
 from stored.archives import unpacked
 from stored.releases import COMMITS
 
@@ -171,7 +172,7 @@ def test_the_first_answer_needs_no_more_than_is_declared():
 
 
 @pytest.mark.slow
-def test_the_workflow_for_plans_installs_what_they_need_and_no_more(tmp_path):
+def test_the_workflow_for_plans_installs_what_they_need_and_no_more(tmp_path, monkeypatch):
     steps = yaml.safe_load((ROOT / "data" / "check_plans.yml").read_text(encoding="utf-8"))["jobs"]["check"]["steps"]
     listed = re.findall(r'"([^"$]+)"', next(step["run"] for step in steps if "pip install" in step.get("run", "")))
     assert set(listed) < set(PYPROJECT["project"]["dependencies"]), "with the same bounds"
@@ -207,6 +208,10 @@ def test_the_workflow_for_plans_installs_what_they_need_and_no_more(tmp_path):
     title_end = r"(?:meets|misses)\s+its\s+targets(?:\s+\([^)]*\))*\n"
     assert len(re.findall(title_end, said)) == len(plans)
     assert names <= imported
+    start_repository(tmp_path, monkeypatch, SMALL)
+    PLAN.write_text(SMALL.replace("70 %", "69 %"), encoding="utf-8")
+    said, _ = run_with_only(declared(*names), "check", PLAN, "--base", "HEAD", "--output-format", "markdown")
+    assert "69" in said
 
 
 def test_the_first_run_shows_the_plan_of_the_readme():
