@@ -60,6 +60,7 @@ EXPERIMENTS = (
     "kafka_partitions",
     "kafka_held_out",
     "kafka_failures",
+    "kafka_pauses",
 )
 
 

@@ -53,3 +53,11 @@ def test_a_failure_and_its_return_raise_the_bytes_of_the_busiest_broker_as_predi
     for state in model.FAILURE_STATES[1:]:
         real_ratio = real_bytes[state] / real_bytes["healthy"]
         assert predicted_bytes[state] / predicted_bytes["healthy"] == pytest.approx(real_ratio, rel=0.12), state
+
+
+def test_a_write_meets_the_pause_of_each_broker_once():
+    paused_readings = readings("kafka_pauses")
+    reading = {label: paused_readings[model.PAUSED_READING.format(label)] for label in model.PAUSED_READING_PERCENTILES}
+    figures = measured("kafka_pauses")
+    for quantity, (value, _) in model.paused_writes(reading).items():
+        assert factor(value, figures.loc[quantity, "measured"]) < 1.4

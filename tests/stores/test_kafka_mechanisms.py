@@ -4,6 +4,7 @@ import math
 import random
 
 import numpy as np
+import pandas as pd
 import pytest
 from inline_snapshot import snapshot
 from wording import says, starts_with
@@ -320,3 +321,15 @@ def test_a_cluster_warns_at_the_limit_on_partitions_of_a_queue(system, machine, 
     assert plan.evaluate().holds
     assert ("partition replicas, but the vendor advises" in text_of(plan.evaluate())) == bool(excess)
     assert plan.replace(max_node_shards=limit).evaluate().holds == (not excess)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("median", [0.8 * ms, 12 * ms])
+def test_a_write_meets_the_pause_of_each_replica_once(median):
+    draws = np.random.default_rng(0)
+    count = 50_000
+    pauses = (draws.random(count) < 0.006) * draws.exponential(45 * median, count)
+    samples = pd.Series(pd.to_timedelta(draws.lognormal(np.log(median), 0.45, count) + pauses, "s"))
+    writes = at_mean_load(brokers(ingest="1 MB/s", **{"latency.write": samples})).writes
+    p_paused = (samples.dt.total_seconds() > 25 * median).mean()
+    assert writes.sf(25 * median) == pytest.approx(3 * p_paused, rel=0.15)

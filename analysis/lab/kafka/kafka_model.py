@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
+from scalemodel.cluster.responses import ClusterLatency
 from scalemodel.plan import Model, Plan
 from scalemodel.plan.cluster_model.state.resources import network_demands
 from scalemodel.plan.cluster_model.wording.log_wording import still_down
@@ -60,6 +61,17 @@ HELD_OUT_DISTANCES = (
     Distance("five replicas, 15 ms apart, busy", round_trip=15 * ms, rate=150, replicas=5),
 )
 
+PAUSED = Distance("pauses", round_trip=0.0, rate=30)
+PAUSE_SECONDS = 1.0
+PAUSE_PERIOD = 20.0
+"""Each broker pauses once in this many seconds."""
+
+PAUSED_READING = "pauses: acks=1 {}"
+PAUSED_READING_PERCENTILES = {"p50": 0.5, "p90": 0.9, "p95": 0.95, "p97": 0.97, "p99": 0.99, "p999": 0.999}
+DELAY_SECONDS = 0.25
+DELAYED_WRITES = "pauses: writes that take over 250 ms"
+PAUSED_P99 = "pauses: p99 of a write"
+
 
 class Topics(NamedTuple):
     """Topics that share `PARTITIONS` equally, on `FAILOVER_BROKERS` in three racks."""
@@ -94,6 +106,20 @@ def bytes_out(condition: Topics) -> dict[str, float]:
 
 def write_latency(reading: Mapping[str, float], distance: Distance) -> dict[str, float]:
     """Return the percentiles of a write at `acks=all`, given those at `acks=1`."""
+    writes = _writes(reading, distance)
+    return {label: float(writes.quantile(share)) for label, share in PERCENTILES.items()}
+
+
+def paused_writes(reading: Mapping[str, float]) -> dict[str, tuple[float, str]]:
+    """Return the value and the unit of each figure at `acks=all` while brokers pause, given the reading at `acks=1`."""
+    writes = _writes(reading, PAUSED)
+    return {
+        DELAYED_WRITES: (100 * float(writes.sf(DELAY_SECONDS)), "%"),
+        PAUSED_P99: (float(writes.quantile(0.99)) / ms, "ms"),
+    }
+
+
+def _writes(reading: Mapping[str, float], distance: Distance) -> ClusterLatency:
     layout: dict[str, Any] = {"zones": 3}
     if distance.round_trip:
         regions = [f"region-{number}" for number in range(distance.replicas)]
@@ -109,7 +135,7 @@ def write_latency(reading: Mapping[str, float], distance: Distance) -> dict[str,
     )
     writes = Model(plan.design, plan.workload).under(distance.rate).writes
     assert writes is not None
-    return {label: float(writes.quantile(share)) for label, share in PERCENTILES.items()}
+    return writes
 
 
 def partition_predictions() -> dict[str, tuple[float, str]]:

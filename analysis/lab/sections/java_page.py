@@ -57,6 +57,13 @@ messages per second. The last two rows were not used to tune the model.
 
 {acks}
 
+**Pauses.** Each of three brokers is stopped with SIGSTOP for 1 s in every 20 s. The plan is given six percentiles at
+`acks=1`, and predicts `acks=all`. A write that meets each broker's pause once takes over 250 ms in 11% of the cases,
+and one that meets the followers' pauses twice in about 18%. The machine was busy, so each
+pause also left a backlog.
+
+{pauses}
+
 **Partitions.** Each topic has 36 partitions, and the data is scaled down to megabytes. In the catch-up, Kafka used nine
 tenths of its throttle.
 
@@ -68,7 +75,7 @@ multiple of the ingest. Each cell is the median of seven sets of topics in their
 
 {failures}"""
 
-UNIT_SUFFIXES = {"": "", "%": "%", "s": " s", "MB": " MB"}
+UNIT_SUFFIXES = {"": "", "%": "%", "s": " s", "ms": " ms", "MB": " MB"}
 
 
 def sections(results: Path) -> list[str]:
@@ -91,6 +98,7 @@ def sections(results: Path) -> list[str]:
         KAFKA.format(
             release=_release(kafka),
             acks=_acks_table(kafka),
+            pauses=_figures_table(kafka[kafka["experiment"] == "kafka_pauses"]),
             partitions=_figures_table(kafka[kafka["experiment"] == "kafka_partitions"]),
             failures=_bytes_table(kafka),
         ),
