@@ -13,6 +13,7 @@ from ....workload import ObjectSize, Popularity, Workload
 from ..design.design import Design
 from ..design.fullest_node import fullest_data_share
 from ..design.kept_imbalance import kept_imbalance
+from .busy_key import with_busy_key
 from .cache_hits import CacheLoad, cache_hits, observed_hits
 from .connection_load import missing_connection_keys
 from .costs import costs_of
@@ -130,7 +131,8 @@ class Footprint:
 
     @cached_property
     def _fullest_share(self) -> float:
-        return fullest_data_share(self.design) * kept_imbalance(self.design, DISK_SPACE)
+        even_share = fullest_data_share(self.design) * kept_imbalance(self.design, DISK_SPACE)
+        return with_busy_key(even_share, self.hottest, self.design, self.workload)
 
     @property
     def fullest_disk(self) -> float | None:
