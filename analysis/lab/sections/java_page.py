@@ -59,8 +59,8 @@ messages per second. The last two rows were not used to tune the model.
 
 **Pauses.** Each of three brokers is stopped with SIGSTOP for 1 s in every 20 s. The plan is given six percentiles at
 `acks=1`, and predicts `acks=all`. A write that meets each broker's pause once takes over 250 ms in 11% of the cases,
-and one that meets the followers' pauses twice in about 18%. The machine was busy, so each
-pause also left a backlog.
+and one that meets the followers' pauses twice in about 18%.
+The machine was busy, so each pause also left a backlog.
 
 {pauses}
 
@@ -215,7 +215,7 @@ def _figures_table(figures: pd.DataFrame) -> str:
     rows = []
     for quantity, figure in figures.iterrows():
         suffix = UNIT_SUFFIXES[figure["unit"]]
-        measured_range = "–".join(dict.fromkeys(f"{figure[end]:.3g}" for end in ("low", "high")))
+        measured_range = "–".join(dict.fromkeys(f"{float(f'{figure[end]:.3g}'):g}" for end in ("low", "high")))
         predicted = f"{figure['predicted']:.3g}"
         rows.append({"figure": str(quantity), "measured": measured_range + suffix, "predicted": predicted + suffix})
     return markdown_table(rows)
