@@ -3,10 +3,15 @@
 from collections.abc import Callable, Mapping
 
 from ....display import Shown
+from .latency import hedged_read, spare_responses
 from .placement import ring
+from .quorums import overlap
 from .replicas import majorities
 
 DRAWINGS: Mapping[str, Callable[[], Shown | None]] = {
     "ring": ring,
+    "hedged read": hedged_read,
+    "spare responses": spare_responses,
+    "overlap": overlap,
     "majorities": majorities,
 }

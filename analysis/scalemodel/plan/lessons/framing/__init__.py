@@ -3,10 +3,15 @@
 from ....display import Stated
 from .base import Framing, LessonContext
 from .caches import cache_framing
+from .latency import hedge_framing, levels_framing
 from .placement import vnodes_framing
 lazy from ....placement.vnode_target import VnodeTarget
 lazy from ...cache_target import CacheTarget
+lazy from ...questions.consistency.idle import IdleLevels
+lazy from ...questions.leader_placement.medians import LeaderMedians
+lazy from ...questions.quorum_systems.throughput import QuorumThroughput
 lazy from ...questions.replicas_and_zones.factors import ReplicationFactors
+lazy from ...questions.tail_latency.idle import IdleHedge
 
 
 def framing_of(result: Stated, context: LessonContext) -> Framing:
@@ -14,6 +19,14 @@ def framing_of(result: Stated, context: LessonContext) -> Framing:
     match result:
         case VnodeTarget():
             return vnodes_framing(context)
+        case IdleHedge():
+            return hedge_framing(context)
+        case IdleLevels():
+            return levels_framing(context)
+        case LeaderMedians():
+            return Framing(before=f"For {context.subject}:")
+        case QuorumThroughput():
+            return Framing(chart_subject=context.subject)
         case CacheTarget():
             return cache_framing(result, context)
         case ReplicationFactors(has_latency=False):

@@ -1,10 +1,14 @@
 """The numbers that the cells of a lesson read, as ``given``."""
 
+from .hot_keys import HotKeyNumbers
+from .latency import LatencyNumbers
 from .placement import PlacementNumbers
 from .replicas import ReplicaNumbers
 
 
 class Numbers(
+    HotKeyNumbers,
+    LatencyNumbers,
     PlacementNumbers,
     ReplicaNumbers,
 ):

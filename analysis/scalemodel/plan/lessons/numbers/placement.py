@@ -15,3 +15,13 @@ class PlacementNumbers(BaseNumbers):
         if design.placing.is_serverless:  # its lesson has the nodes of the example
             return int(self.nodes)
         return max(map(sum, design.sizes))
+
+    @cached_property
+    def replicas_in_first_region(self) -> int:
+        """The replicas of a key in the region that the plan lists first."""
+        return next(iter(self._plan.design.held.values()))
+
+    @cached_property
+    def replicas_in_largest_region(self) -> int:
+        """The replicas of a key in the region that has the most."""
+        return max(self._plan.design.held.values())

@@ -1,6 +1,6 @@
 """Bar charts and heat maps for the report, drawn without seaborn because it is slow to import."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from textwrap import fill
 from typing import Any
 
@@ -9,7 +9,7 @@ lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 lazy from matplotlib.container import BarContainer
 
-from ....display import PALETTE, plot_text
+from ....display import PALETTE, axes, plot_text
 
 MAX_LABEL_WIDTH = 34
 MAX_AXIS_WIDTH = 52
@@ -38,6 +38,22 @@ def bars(ax: Axes, names: Sequence[str], series: Mapping[str, Sequence[float]]) 
     ax.set_yticks(positions, list(map(label, names)))
     ax.set_ylim(len(names) - 0.5, -0.5)
     return containers
+
+
+def upright_bars(values: pd.DataFrame, label_of: Callable[[float], str], ax: Axes | None) -> Axes:
+    """Draw a low chart with a group for each row, and a labelled bar for each column. An infinite value has no bar."""
+    ax = axes(ax, height=2.4)
+    width = GROUP_HEIGHT / len(values.columns)
+    centres = np.arange(len(values))
+    for position, (name, column) in enumerate(values.items()):
+        offset = (position + 0.5) * width - GROUP_HEIGHT / 2
+        drawn = ax.bar(centres + offset, column.replace(np.inf, 0), width, label=str(name))
+        ax.bar_label(drawn, list(map(label_of, column)), fontsize="small")
+    ax.set_xticks(centres, [label(str(name), MAX_AXIS_WIDTH // len(values)) for name in values.index])
+    ax.margins(y=0.15)
+    ax.grid(visible=False, axis="x")
+    ax.legend(loc="upper left", bbox_to_anchor=(1, 1), handlelength=1, borderaxespad=0)
+    return ax
 
 
 def coloured_table(ax: Axes, values: pd.DataFrame, texts: pd.DataFrame, **mesh_options: Any) -> Any:

@@ -8,6 +8,7 @@ from typing import Any
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
+from ....display import Shown
 from ....errors import InputError
 from ...cluster_model.checks.targets import optional_percentiles
 from ...cluster_model.state.consistency import consistencies
@@ -19,6 +20,7 @@ from ..answer.result import DoesNotApply, question
 from ..answer.tables import TitledTable
 from .analysis import LevelAnalysis
 from .chart import draw_levels
+from .idle import IdleLevels
 from .levels import ConsistencyOption
 from .wording import WORDING, drawbacks_text
 
@@ -88,6 +90,14 @@ class ConsistencyChoice(Result):
             }
             for choice in self._analysis.ranked
         )
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """Additional tables by name, each with `to_frame()`.
+
+        ``"levels"`` states and draws the latency of a read from idle replicas at ONE, QUORUM and ALL.
+        """
+        return {"levels": IdleLevels(self.plan.design)}
 
     @property
     def _short_table(self) -> TitledTable:

@@ -32,6 +32,7 @@ from ..answer.subject_search import nodes_alone
 from ..answer.tables import PlottedTable, TitledTable, with_target_column
 from ..consistency.levels import replicas_at_risk
 from .planned_ways import PlannedWays, maximum_rate, with_quorums
+from .throughput import QuorumThroughput
 
 COLUMN_NAMES = {
     "who can": "available with",
@@ -282,13 +283,15 @@ class QuorumChoice(Result):
         """Additional tables by name, each with `to_frame()`.
 
         ``"older zone"`` has the columns of the main table, for older nodes in one zone.
+        ``"throughput"`` states and draws the maximum requests per second of a majority and of the best quorums.
         """
         return {
             "older zone": PlottedTable(
                 self._analysis.ways_with_older_zone.title,
                 self._frame_of(self._analysis.ways_with_older_zone),
                 self._analysis.ways_with_older_zone,
-            )
+            ),
+            "throughput": QuorumThroughput(self),
         }
 
     def plot(self, ax: Axes | None = None) -> Axes:
