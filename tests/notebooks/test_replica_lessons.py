@@ -47,6 +47,18 @@ def test_the_hedge_delay_moves_the_curves_after_the_last_cell(slider_moves):  # 
     assert early["p99 (ms)"][1] < late["p99 (ms)"][1] / 5
 
 
+def test_the_first_answer_on_hedging_agrees_with_the_charts_below_it():
+    names, texts, _ = run_notebook("04", p50="2 ms", p99="45 ms", correlation=0.9, page_reads=35)
+    idle = names["given"].idle_hedge.to_frame().set_index("reads").loc["not hedged"]
+    assert idle["p99_ms"] == pytest.approx(1000 * names["plain_read"].quantile(0.99))
+    assert idle["page_p50_ms"] == pytest.approx(names["median_page_ms"](35))
+
+    plain_ms, hedged_ms = map(float, re.search(r"goes from (\d+) ms to (\d+) ms", texts[0]).groups())
+    p99s = names["by_delay"].set_index("delay")["p99 (ms)"]
+    assert [plain_ms, hedged_ms] == pytest.approx([p99s["never"], p99s["p95"]], abs=1)
+    assert texts[0].startswith("**This hedge gains little.**")
+
+
 def test_a_budget_in_percent_is_marked_as_a_share():
     _, texts, charts = run_notebook("04", budget="12%")
     assert "budget 12%" in texts[0]
@@ -54,14 +66,14 @@ def test_a_budget_in_percent_is_marked_as_a_share():
     assert line.get_xdata()[0] == pytest.approx(0.12)
 
 
-def test_the_quoted_read_of_all_replicas_has_a_bar_among_the_levels():
-    _, texts, charts = run_notebook("05")
-    quoted_ms = float(re.search(r"a read of all \*\*([\d.]+) ms", texts[0])[1])
+def test_the_quoted_quorum_read_has_a_bar_among_the_levels():
+    _, texts, charts = run_notebook("05", p50="23 ms", p99="28 ms")
+    quoted_ms = float(re.search(r"has a p99 of \*\*([\d.]+) ms", texts[0])[1])
     ax = charts["What fresh reads cost in latency"]
     reads = {
         label.get_text(): bar.get_width() for label, bar in zip(ax.get_yticklabels(), ax.containers[0], strict=True)
     }
-    assert reads["R=3, W=1, 0% stale"] == pytest.approx(quoted_ms, rel=0.03)
+    assert reads["R=2, W=2, 0% stale"] == pytest.approx(quoted_ms, rel=0.03)
 
 
 def test_availability_and_replication_factor_open_with_the_same_downtimes():

@@ -6,8 +6,8 @@ from .base import Framing, LessonContext
 def hedge_framing(context: LessonContext) -> Framing:
     """Add the decision for the reader's plan, which has its load and its failures."""
     if context.is_example:
-        return Framing(unused=("page_reads", "correlation"))
-    return Framing(after=f"With those, for {context.subject}: {context.answer.decision}.", unused=("page_reads",))
+        return Framing()
+    return Framing(after=f"For the whole cluster of {context.subject}: {context.answer.decision}.")
 
 
 def levels_framing(context: LessonContext) -> Framing:
