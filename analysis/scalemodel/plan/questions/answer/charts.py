@@ -52,7 +52,7 @@ def upright_bars(values: pd.DataFrame, label_of: Callable[[float], str], ax: Axe
     ax.set_xticks(centres, [label(str(name), MAX_AXIS_WIDTH // len(values)) for name in values.index])
     ax.margins(y=0.15)
     ax.grid(visible=False, axis="x")
-    ax.legend(loc="upper left", bbox_to_anchor=(1, 1), handlelength=1, borderaxespad=0)
+    ax.legend(loc="upper left", bbox_to_anchor=(1, 1), frameon=False, handlelength=1, borderaxespad=0)
     return ax
 
 

@@ -10,7 +10,7 @@ lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
 from ....cache import WarmUp
-from ....display import Shown
+from ....display import Shown, axes
 from ...cluster_model.design.design import Design
 from ...cluster_model.state.cache_refill import refill
 from ...cluster_model.state.state import Model
@@ -172,7 +172,7 @@ class Refill(ExtraTable):
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the misses over time, and the capacity of the nodes."""
-        return self.answer.worst.plot(ax)
+        return self.answer.worst.plot(axes(ax, height=2.6))
 
 
 @question("cold-cache")

@@ -29,7 +29,7 @@ def draw_key_loads(hot: HotKeyAnalysis, ax: Axes | None) -> Axes:
 
 def draw_remedies(hot: HotKeyAnalysis, title: str, ax: Axes | None) -> Axes:
     """Draw the busiest node with each remedy: the median and the 90% interval over the placements of hot keys."""
-    ax = axes(ax, height=1.5 + 0.45 * len(hot.states_by_remedy))
+    ax = axes(ax, height=1.0 + 0.36 * len(hot.states_by_remedy))
     rows = [
         (row_label(name), 100 * operations_per_request * state.rate / hot.plan.design.speed)
         for name, state in hot.states_by_remedy.items()

@@ -46,5 +46,5 @@ class QuorumThroughput(Stated):
         ax.xaxis.set_major_formatter(lambda rate, _: format_count(rate))
         ax.set_title("Throughput by quorums")
         charts.label_axes(ax, "maximum requests per second")
-        ax.legend(loc="upper left", bbox_to_anchor=(1, 1), handlelength=1, borderaxespad=0)
+        ax.legend(loc="upper left", bbox_to_anchor=(1, 1), frameon=False, handlelength=1, borderaxespad=0)
         return ax
