@@ -1,8 +1,10 @@
-"""The columns of a log from which a cache is sized."""
+"""`CacheTarget` sizes a cache from the columns of a log, and states and draws that size."""
 
+import matplotlib.pyplot as plt
 import pytest
 
 from scalemodel import Plan
+from scalemodel.cache import Trace
 from scalemodel.errors import InputError
 from scalemodel.plan import CacheTarget
 
@@ -51,3 +53,29 @@ def test_a_plan_that_reads_fields_without_a_key_gets_its_own_remedy(tmp_path):
     trace = {"file": str(log(tmp_path, "a b", "1 2")), "format": "fields"}
     with pytest.raises(InputError, match=r"no key field.*trace = \{ file"):
         Plan.of(workload={"rate": 1, "trace": trace}, cluster={"nodes": 3, "capacity": 10})
+
+
+def loop(requests):
+    """Three keys in turn: a cache of all three misses only their first requests."""
+    return Trace(list("abc") * (requests // 3))
+
+
+def test_a_target_states_its_objects_and_its_memory():
+    text = CacheTarget.of_log(loop(300), "90%", object_bytes=1000).markdown
+    assert text.startswith("A hit ratio of 90% needs **3 objects**, about **3.66 kB** with an overhead")
+    assert "(3 kB without)" in text
+
+
+def test_a_target_beyond_the_log_states_the_best_ratio():
+    text = CacheTarget.of_log(loop(12), "90%").markdown
+    assert text.startswith("No size reaches the target. The best hit ratio that the log allows is **75%**")
+
+
+@pytest.mark.slow
+def test_the_chart_marks_the_answer_on_the_curve_of_its_table():
+    target = CacheTarget.of_log(loop(300), "90%", object_bytes=1000)
+    ax = target.plot()
+    plt.close(ax.figure)
+    assert ax.collections[0].get_offsets().tolist() == [pytest.approx([3660, 0.9])]
+    assert ax.lines[0].get_xydata() == pytest.approx(target.to_frame().to_numpy())
+    assert target.to_frame()["hit_ratio"].iloc[[0, -1]].tolist() == pytest.approx([0, 0.99])
