@@ -167,7 +167,7 @@ def test_a_removal_spreads_the_data_of_the_readers_node(tmp_path, nodes, zones, 
     cluster = {"nodes": nodes, "zones": zones, "capacity": 9000}
     names, *_ = run_notebook("02", plan=saved(tmp_path, system="cassandra", workload=WORKLOAD, cluster=cluster))
     removal = names["changes"].iloc[:, 0].dropna()
-    assert (len(removal), names["m"]) == (nodes, exchanging)
+    assert (len(removal), names["exchanging"]) == (nodes, exchanging)
     assert -removal.min() == pytest.approx(3000 / nodes, rel=0.15)
     assert 0 < (removal > 1e-6).sum() < exchanging
 

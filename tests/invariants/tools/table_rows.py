@@ -326,7 +326,7 @@ Those of `cache-size` are applied in tests/plan/questions/test_cache_rows.py.
 
 OTHER_TABLES = {
     "load-balance": [""],
-    "moving-data": ["", "disks"],
+    "moving-data": ["", "disks", "throttles"],
     "hot-keys": [""],
     "tail-latency": ["", "idle"],
     "consistency": ["levels"],

@@ -9,6 +9,7 @@ lazy from ....placement.vnode_target import VnodeTarget
 lazy from ...cache_target import CacheTarget
 lazy from ...questions.consistency.idle import IdleLevels
 lazy from ...questions.leader_placement.medians import LeaderMedians
+lazy from ...questions.moving_data.throttles import CopyingByThrottle
 lazy from ...questions.quorum_systems.throughput import QuorumThroughput
 lazy from ...questions.replicas_and_zones.factors import ReplicationFactors
 lazy from ...questions.tail_latency.idle import IdleHedge
@@ -23,7 +24,7 @@ def framing_of(result: Stated, context: LessonContext) -> Framing:
             return hedge_framing(context)
         case IdleLevels():
             return levels_framing(context)
-        case LeaderMedians():
+        case CopyingByThrottle() | LeaderMedians():
             return Framing(before=f"For {context.subject}:")
         case QuorumThroughput():
             return Framing(chart_subject=context.subject)

@@ -2,6 +2,7 @@
 
 from .hot_keys import HotKeyNumbers
 from .latency import LatencyNumbers
+from .moving_data import MovingDataNumbers
 from .placement import PlacementNumbers
 from .replicas import ReplicaNumbers
 
@@ -9,6 +10,7 @@ from .replicas import ReplicaNumbers
 class Numbers(
     HotKeyNumbers,
     LatencyNumbers,
+    MovingDataNumbers,
     PlacementNumbers,
     ReplicaNumbers,
 ):

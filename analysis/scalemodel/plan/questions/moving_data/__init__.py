@@ -19,6 +19,7 @@ from ..answer.result import DoesNotApply, question
 from ..answer.tables import ExtraTable, NotApplicable
 from .analysis import DEFAULT_BANDWIDTH, CopyingAnalysis
 from .chart import draw_copying_times, draw_disk_use
+from .throttles import CopyingByThrottle
 from .wording import WORDING
 
 MAX_DISKS_SHOWN = 5
@@ -103,8 +104,12 @@ class MovingData(Result):
         """Additional tables by name, each with `to_frame()`.
 
         ``"disks"`` has the disk usage of each node before and after a node failure, in percent.
+        ``"throttles"`` states the durations, and draws them for half and twice the bandwidth too.
         """
-        return {"disks": NotApplicable() if self._analysis.disks is None else Disks(self, self._analysis.disks)}
+        return {
+            "disks": NotApplicable() if self._analysis.disks is None else Disks(self, self._analysis.disks),
+            "throttles": CopyingByThrottle(self, self._analysis),
+        }
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw how long the copying takes after each change.
