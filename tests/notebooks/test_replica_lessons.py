@@ -194,3 +194,19 @@ def test_a_write_waits_for_the_nearest_majority_of_the_readers_regions(tmp_path,
     writes_ms = [1000 * names["raft"].commit_latency(region).mean() for region in regions]
     assert writes_ms == pytest.approx(np.add(positions, to_majority))
     assert names["rows"][0]["write (ms)"] == pytest.approx(to_majority)
+
+
+def test_a_limit_in_percent_chooses_the_same_hashing_scheme_as_its_multiple():
+    first, *cells = code(path_of("81"))
+    names = {}
+    run(first.source, names)
+    names["nodes"] = 6
+    schemes, requirements, *_ = cells
+    run(schemes.source, names)
+
+    def qualified(uneven):
+        names["uneven"] = uneven
+        run(requirements.source, names)
+        return names["qualified"]
+
+    assert qualified("5%") == qualified(1.05) != qualified("50%")

@@ -141,7 +141,7 @@ def signature(member: Any) -> str:
     parameters = [
         parameter.replace(annotation=parameter.empty, default=_shown_default(parameter.default))
         for name, parameter in inspect.signature(member).parameters.items()
-        if name != "self" and not name.startswith("_")
+        if name not in ("self", "cls") and not name.startswith("_")
     ]
     return str(inspect.Signature(parameters))
 
