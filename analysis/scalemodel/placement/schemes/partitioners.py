@@ -3,7 +3,7 @@
 from abc import abstractmethod
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any, Self
+from typing import Any, Self, override
 
 import numpy as np
 
@@ -189,9 +189,9 @@ class ElasticsearchRouting(Partitioner):
     of consecutive routing shards. A routing value is always text, so integers are hashed as decimal text, and bytes
     are read as UTF-8.
 
-    `add` and `remove` keep stated `routing_shards` if the new shards divide them, as a split or a shrink does.
-    Otherwise, they return a new index with the default. If `routing_shards` is the number of shards, it follows that
-    number.
+    `add` and `remove` apply a list of shards in one step. They keep stated `routing_shards` if the new number of shards
+    divides them, as a split or a shrink does, and otherwise return a new index with the default. If `routing_shards`
+    is the number of shards, it follows that number.
 
     Parameters
     ----------
@@ -226,12 +226,12 @@ class ElasticsearchRouting(Partitioner):
                 )
         object.__setattr__(self, "routing_shards", routing_shards)
 
+    @override
     def add(self, node: str | Sequence[str] | ArrayData, weight: float = 1.0, **places: str) -> Self:
-        """Return the index with more shards, which all join in one step. The arguments are those of `Placement.add`."""
         return self._resized(Placement.add(self._with(routing_shards=None), node, weight, **places))
 
+    @override
     def remove(self, node: str | Sequence[str] | ArrayData) -> Self:
-        """Return the index without its last shards, which all leave in one step, as listed from the last one down."""
         return self._resized(Placement.remove(self._with(routing_shards=None), node))
 
     def _resized(self, new_index: Self) -> Self:
