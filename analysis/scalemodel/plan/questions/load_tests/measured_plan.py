@@ -38,10 +38,8 @@ class Disagreement(NamedTuple):
 def fitted_node(plan: ClusterDescription, load: MeasuredLoad, nodes: int) -> FittedNode:
     """Fit a node to a test of some nodes of a plan. A log without labels counts what `workload.rate` counts."""
     design = plan._varied({CAPACITY_KEY: IDLE_CAPACITY}).design  # a stated capacity changes some defaults
-    if load.read_fraction is None:
-        read_fraction, requests = plan.workload.read_fraction, requests_per_stated_request(plan._tables)
-    else:
-        read_fraction, requests = load.read_fraction.value, 1
+    read_fraction = plan.workload.read_fraction if load.read_fraction is None else load.read_fraction.value
+    requests = requests_per_stated_request(plan._tables) if load.read_fraction is None else 1
     tested = NodesUnderTest.like(design, nodes, read_fraction)
     return FittedNode(load, nodes, requests * tested.operations, _planned_nodes=tested)
 

@@ -49,7 +49,8 @@ def _consequence(tests: LoadTestAnalysis) -> str:
 
 def _kept_nodes_clause(tests: LoadTestAnalysis, fix: Fix[ClusterModel]) -> str:
     """Give the node count of a new machine, which the change itself names only if it differs."""
-    current, changed = tests.plan.design, fix.model.design
+    current = tests.plan.design
+    changed = fix.model.design
     is_only_new_machine = changed.machine != current.machine and changed.nodes == current.nodes
     return f" on its {counted(changed.nodes, 'node')}" if is_only_new_machine else ""
 
