@@ -174,14 +174,15 @@ def test_no_restarts_and_no_pauses_give_a_sentence_in_place_of_an_empty_chart():
 @pytest.mark.parametrize("plan", [None, TEST_PLANS / "notebooks" / "postgresql.toml"], ids=["example", "postgresql"])
 def test_the_lesson_on_data_loss_has_the_losses_of_its_answer(plan):
     names, _ = run_notebook("12", plan=plan, mistakes=0, outages=2)
-    assert list(names["rates"]["model"]) == pytest.approx(list(names["planned"]), rel=1e-9, abs=0)
-    assert names["rates"]["by hand"].iloc[0] == pytest.approx(names["planned"].iloc[0], rel=0.01, abs=0)
+    planned = list(names["lesson"].answer.parts["causes"].to_frame()["losses_per_year"])
+    assert list(names["rates"]["model"]) == pytest.approx(planned, rel=1e-9, abs=0)
+    assert names["rates"]["by hand"].iloc[0] == pytest.approx(planned[0], rel=0.01, abs=0)
 
 
 def test_the_spike_is_that_of_the_first_cell():
     names, text = run_notebook("13", spike=5, duration="2 min")
-    peak, capacity = names["peak"], 18_300 / 0.4
-    row = names["rows"][0]
+    peak, capacity = names["given"].peak_rate, 18_300 / 0.4
+    row = names["drains"].iloc[0]
     assert row["longest wait (s)"] == pytest.approx((5 * peak / capacity - 1) * 120)
     assert row["model (min)"] == pytest.approx((5 * peak - capacity) * 2 / (capacity - peak))
     assert math.isclose(names["planned_share"], 0.74, abs_tol=0.01)

@@ -125,7 +125,7 @@ def test_a_margin_is_counted_in_nodes_if_only_these_change(notebook):
 
 def test_a_system_is_pointed_to_its_notebook(notebook):
     with pytest.raises(InputError, match="open notebook 16"):
-        notebook("00", "lesson", read_plan(SHOP))
+        notebook("00", "cluster", read_plan(SHOP))
 
 
 def test_one_cluster_gets_its_verdict_and_the_lesson_on_the_example_system(notebook):
@@ -133,7 +133,7 @@ def test_one_cluster_gets_its_verdict_and_the_lesson_on_the_example_system(noteb
     names, texts = notebook("16", "the end", plan)
     assert "open notebook 00" in texts[0]
     assert f"For your plan: {plan.evaluate().verdict}" in " ".join(texts[0].split())
-    assert names["busiest"] == "reviews"
+    assert names["busiest"].name == "reviews"
 
 
 def test_a_system_whose_requests_fail_has_no_empty_table_of_latencies(notebook):
@@ -148,12 +148,12 @@ def test_a_system_whose_requests_fail_has_no_empty_table_of_latencies(notebook):
 def test_the_retry_curves_have_the_clients_the_load_and_the_outage_of_the_plan(notebook):
     plan = even_cluster(clients={"timeout": "200 ms", "attempts": 5})
     names, _ = notebook("14", "recovery_times", plan, outage="30 s")
-    policies = names["policies"](names["own_attempts"])
+    policies = names["policies"](names["most_attempts"])
     assert [policy.timeout for policy in policies.values()] == pytest.approx([0.2] * 4)
-    assert names["own_load"] == pytest.approx(50 / 120, rel=0.01)
+    assert names["planned_load"] == pytest.approx(50 / 120, rel=0.01)
     assert math.isinf(names["recovery_times"](policies["5 attempts"], 30)[0.3])
     seconds = names["recovery_times"](policies["no retries"], names["planned"].stall)
-    assert seconds[names["own_load"]] == pytest.approx(30 * 50 / 70, abs=2)
+    assert seconds[names["planned_load"]] == pytest.approx(30 * 50 / 70, abs=2)
 
 
 def test_the_bottleneck_of_the_readers_system_is_resized(notebook):

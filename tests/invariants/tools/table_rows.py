@@ -334,9 +334,10 @@ OTHER_TABLES = {
     "quorum-systems": ["older zone", "throughput"],
     "cold-cache": ["", "refill", "expiry"],
     "replicas-and-zones": ["downtimes", "causes", "losses", "factors"],
-    "failover": ["", "steps"],
-    "headroom": ["", "latency", "spike"],
-    "recovery": ["calls"],
+    "failover": ["", "steps", "downtime"],
+    "data-loss": ["causes"],
+    "headroom": ["", "latency", "spike", "utilisation"],
+    "recovery": ["calls", "outage"],
     "load-tests": ["", "latency", "next test"],
     "forecast": [""],
 }

@@ -9,7 +9,7 @@ from typing import Any, Self, cast
 lazy from IPython.display import display
 
 from ..._base import check as _check
-from ...display import Answer, Shown, Stated
+from ...display import Answer, Shown
 from ...errors import missing_file_as_input_error
 from ...units import minutes
 from ..parameters import PLAN_NUMBERS, parameter_text, with_parameters
@@ -22,14 +22,17 @@ from .framing import framing_of
 from .framing.base import LessonContext
 from .notices import cluster_text, no_cache_text, overload_text, remedy_text, what_if_text, without_idle_what_if
 from .numbers import Numbers
+from .openings import stated
 from .origins import EXAMPLE, FIRST_CELL, number_and_origin, origins_in_log, sources_text
 from .replica_options import replica_options
+from .unsuited import why_unsuited
 lazy from ...charts import FIGURE_WIDTH, _show_now, table
 lazy from .drawings import DRAWINGS
 
 NO_PLAN = "no plan is named"
 DOES_NOT_APPLY = "the question does not apply to your plan"
 WHOLE_SYSTEM = "your plan is a whole system, and this lesson is about one cluster"
+ONE_CLUSTER = "your plan has no `[requests]`, so open notebook 00 for it"
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -82,7 +85,7 @@ class Lesson:
         overrides: Mapping[str, Any] | None = None,
         *,
         uses: Sequence[str] = (),
-        unless: Callable[[Any], str] = lambda _: "",
+        unless: Callable[[Any], str] = why_unsuited,
         **parameters: Any,
     ) -> Self:
         """Read the first cell of a notebook. A number is typed, or comes from the reader's plan or else the example.
@@ -103,6 +106,7 @@ class Lesson:
             "read_fraction", "object_bytes" and "popularity".
         unless : callable, optional
             Takes the reader's answer, and returns a reason to use the example although the question applies, or "".
+            By default, the example stands in where the lesson has nothing to show, such as for a provider's disks.
         **parameters : dict
             The options of the question, the arguments of `with_parameters`, ``max_imbalance`` and ``hit_ratio``. They
             are read as in a plan, such as ``"7%"`` or ``"4 kB"``. None takes the number from the plan.
@@ -127,6 +131,8 @@ class Lesson:
         reason = NO_PLAN
         if own is not None and not isinstance(own, Plan) and question not in (None, "forecast"):
             reason = WHOLE_SYSTEM
+        elif isinstance(own, Plan) and question is None and not isinstance(example_plan(example), Plan):
+            reason = ONE_CLUSTER
         elif own is not None:
             taught = own_with_numbers = with_parameters(own, **cell.changes)
             answer = own_answer = without_idle_what_if(ask(taught))
@@ -185,15 +191,17 @@ class Lesson:
         """The name of the plan in a legend or a sentence, which is "your plan" only if the reader named it."""
         return _subject(self.answer, is_example=self.is_example, has_typed_numbers=self._has_typed_numbers)
 
-    def show(self, result: Stated) -> None:
+    def show(self, result: Shown) -> None:
         """Open a notebook with the answer and the chart of a result, as `show_answer` does with a text.
 
         Parameters
         ----------
-        result : VnodeTarget, CacheTarget or a part of `answer`
+        result : VnodeTarget, CacheTarget, the evaluation of `plan`, or a part of `answer`
             A result for the `numbers` of the lesson.
         """
-        framing = framing_of(result, LessonContext(self.plan, self.answer, self.subject, self.is_example))
+        context = LessonContext(self.plan, self.answer, self.subject, self.is_example, self.own_plan)
+        result = stated(result, context)
+        framing = framing_of(result, context)
         text = joined(framing.before, result.markdown, framing.after)
         self.show_answer(text, unused=framing.unused, what_if=framing.what_if)
         ax = result.plot()

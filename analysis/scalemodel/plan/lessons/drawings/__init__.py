@@ -3,12 +3,15 @@
 from collections.abc import Callable, Mapping
 
 from ....display import Shown
+from .failover import election, standby
 from .latency import hedged_read, spare_responses
 from .placement import ring
 from .quorums import overlap
 from .replicas import majorities
 
 DRAWINGS: Mapping[str, Callable[[], Shown | None]] = {
+    "election": election,
+    "standby": standby,
     "ring": ring,
     "hedged read": hedged_read,
     "spare responses": spare_responses,

@@ -8,9 +8,13 @@ from .placement import vnodes_framing
 lazy from ....placement.vnode_target import VnodeTarget
 lazy from ...cache_target import CacheTarget
 lazy from ...questions.consistency.idle import IdleLevels
+lazy from ...questions.data_loss.causes import LossesByCause
+lazy from ...questions.failover.yearly_downtime import DowntimeByFailovers
+lazy from ...questions.headroom.utilisation import UtilisationByLoad
 lazy from ...questions.leader_placement.medians import LeaderMedians
 lazy from ...questions.moving_data.throttles import CopyingByThrottle
 lazy from ...questions.quorum_systems.throughput import QuorumThroughput
+lazy from ...questions.recovery.planned_outage import PlannedOutage
 lazy from ...questions.replicas_and_zones.factors import ReplicationFactors
 lazy from ...questions.tail_latency.idle import IdleHedge
 
@@ -18,6 +22,10 @@ lazy from ...questions.tail_latency.idle import IdleHedge
 def framing_of(result: Stated, context: LessonContext) -> Framing:
     """Relate a result to the plan of a lesson, and to the answer for that plan."""
     match result:
+        case DowntimeByFailovers() | LossesByCause() | PlannedOutage():
+            return Framing(chart_subject=context.subject)
+        case UtilisationByLoad():
+            return Framing(unused=("spike", "duration"), chart_subject=context.subject)
         case VnodeTarget():
             return vnodes_framing(context)
         case IdleHedge():

@@ -10,6 +10,7 @@ class LessonContext(NamedTuple):
     answer: Any
     subject: str
     is_example: bool
+    own_plan: Any = None
 
 
 class Framing(NamedTuple):

@@ -1,18 +1,22 @@
 """The numbers that the cells of a lesson read, as ``given``."""
 
+from .failures import FailureNumbers
 from .hot_keys import HotKeyNumbers
 from .latency import LatencyNumbers
 from .moving_data import MovingDataNumbers
 from .placement import PlacementNumbers
 from .replicas import ReplicaNumbers
+from .sizing import SizingNumbers
 
 
 class Numbers(
     HotKeyNumbers,
     LatencyNumbers,
     MovingDataNumbers,
+    FailureNumbers,
     PlacementNumbers,
     ReplicaNumbers,
+    SizingNumbers,
 ):
     """The parameters of a notebook and the numbers in its `uses`, in base units, and what follows from its plan.
 

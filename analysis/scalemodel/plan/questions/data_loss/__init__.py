@@ -9,13 +9,14 @@ lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
 from ...._base import check as _check
-from ....display import format_count, format_frequency
+from ....display import Shown, format_count, format_frequency
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..answer.base_result import Result
 from ..answer.figure import Figure, from_analysis
 from ..answer.result import DoesNotApply, question
 from ..answer.tables import TitledTable
 from .analysis import FASTER_REPAIR, LossAnalysis
+from .causes import LossesByCause
 from .chart import draw_losses
 from .wording import WORDING, measure_label
 
@@ -98,6 +99,14 @@ class DataLoss(Result):
         return TitledTable(
             "", frame.assign(**{cause: frame[cause].map(_frequency_text) for cause in frame.columns[1:]})
         )
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """Additional tables by name, each with `to_frame()`.
+
+        ``"causes"`` has the expected losses per year from each cause, as planned.
+        """
+        return {"causes": LossesByCause(self, self._analysis)}
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the expected losses, with each measure and by cause.

@@ -21,6 +21,7 @@ from ..answer.tables import NotApplicable, PlottedTable
 from .analysis import FailoverAnalysis, timeout_of
 from .chart import draw_downtime
 from .wording import WORDING
+from .yearly_downtime import DowntimeByFailovers
 lazy from ....consensus import ElectionTuning
 
 
@@ -108,13 +109,15 @@ class Failover(Result):
         """Additional tables by name, each with `to_frame()`.
 
         ``"steps"`` has the steps of an election, and ``"timers"`` the best pairs of heartbeat interval and election
-        timeout. Both are empty unless the plan sets `risks.election`.
+        timeout. Both are empty unless the plan sets `risks.election`. ``"downtime"`` has the time without a leader, by
+        the number of failovers per year.
         """
         steps = self._analysis.timeline
         timers = self._analysis.timers
         return {
             "steps": NotApplicable() if steps is None else PlottedTable("", steps.to_frame(), steps),
             "timers": NotApplicable() if timers is None else PlottedTable("", self._best_timers(timers), timers),
+            "downtime": DowntimeByFailovers(self, self._analysis),
         }
 
     def plot(self, ax: Axes | None = None) -> Axes:

@@ -23,6 +23,7 @@ from ..answer.result import question
 from ..answer.tables import NotApplicable, in_words
 from .analysis import HeadroomAnalysis
 from .chart import draw_latency_by_load, draw_limits
+from .utilisation import UtilisationByLoad
 from .wording import WORDING, beyond_clause
 
 CURVE_POINTS = 40
@@ -117,7 +118,8 @@ class Headroom(Result):
         """Additional tables by name, each with `to_frame()`.
 
         ``"latency"`` has the read p99 in milliseconds by load, up to saturation. ``"spike"`` has the effect of the
-        spike.
+        spike. ``"utilisation"`` has the busiest node at peak in each failure, and the load that is spare as its
+        ``spare_rate``.
         """
         has_curve = (
             bool(self._analysis.limits) and self.plan.design.latency.read is not None and math.isfinite(self.capacity)
@@ -125,6 +127,7 @@ class Headroom(Result):
         return {
             "latency": LatencyByLoad(self) if has_curve else NotApplicable(),
             "spike": NotApplicable() if self._analysis.spike_queue is None else self._analysis.spike_queue,
+            "utilisation": UtilisationByLoad(self, self._analysis) if 0 < self.capacity < math.inf else NotApplicable(),
         }
 
     def plot(self, ax: Axes | None = None) -> Axes | None:

@@ -21,6 +21,7 @@ from ..answer.result import DoesNotApply, question
 from ..answer.tables import TitledTable, with_target_column
 from .analysis import AS_PLANNED, RecoveryAnalysis
 from .chart import draw_recoveries
+from .planned_outage import PlannedOutage
 from .wording import WORDING
 
 
@@ -122,8 +123,9 @@ class RecoveryByClients(Result):
         """Additional tables by name, each with `to_frame()`.
 
         ``"calls"`` is the simulated outage with the plan's clients. Its chart shows the calls that reach the nodes.
+        ``"outage"`` has the seconds around that outage, and states the decision.
         """
-        return {"calls": self._analysis.planned_recovery}
+        return {"calls": self._analysis.planned_recovery, "outage": PlannedOutage(self, self._analysis)}
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the share of the requests that is served, with each setting.
