@@ -4,6 +4,7 @@ import math
 
 import matplotlib.pyplot as plt
 import pytest
+from notebooks.test_other_clusters import run_for_text
 from paths import TEST_PLANS
 
 from scalemodel import Plan, read_plan
@@ -103,3 +104,35 @@ def test_the_chart_of_an_outage_goes_on_until_its_outcome_is_clear(attempts, cal
     end = answer.parts["outage"].to_frame().tail(10).mean()
     assert end["time_s"] > 120 + (answer.recovery if math.isfinite(answer.recovery) else 100)
     assert [end["calls_per_s"], end["successes_per_s"]] == pytest.approx([calls, successes], rel=0.1)
+
+
+def opening(lesson, part):
+    return run_for_text("lesson.show(lesson.answer.parts[part])", {"lesson": lesson, "part": part})
+
+
+def test_the_first_answer_on_failovers_counts_the_false_ones():
+    """The election has 11.9 false failovers per year, besides 30 s of real ones."""
+    lesson = Lesson.read(None, "configuration.toml", "failover", pauses=20, pause="50 ms", disruption="2 s")
+    assert "30 s per year. With false failovers, it is 54 s." in opening(lesson, "downtime")
+
+
+def test_the_first_answer_lists_no_pauses_for_a_plan_without_an_election(tmp_path):
+    plan = Plan.of(**WITH_STANDBY).to_toml(tmp_path / "mine.toml")
+    lesson = Lesson.read(plan, "configuration.toml", "failover", restarts=2, pauses=20, pause=0.05, disruption=1)
+    assert opening(lesson, "downtime").strip().endswith("From the first cell: restarts 2 per year.")
+
+
+@pytest.mark.parametrize(("restore_fails", "years"), [(0.1, "200"), (0.01, "2,000")])
+def test_the_first_answer_on_data_loss_counts_the_failed_restores(restore_fails, years):
+    answer = Plan.of(**EVEN).data_loss(mistakes=0.05, outages=0, restore_fails=restore_fails)
+    assert answer.parts["causes"].markdown.endswith(f"With backups, data is lost once every {years} years.")
+
+
+def test_the_first_answer_on_retries_names_the_default_clients_only_if_it_rests_on_them():
+    def text(**tables):
+        return Plan.of(**EVEN | tables).recovery().parts["outage"].markdown
+
+    assert "does not recover by itself" in text()
+    assert "the default of 3 attempts with a 1 s timeout" in text()
+    assert "default" not in text(clients={"timeout": "1 s", "attempts": 3})
+    assert "default" not in text(cluster={"nodes": 6, "zones": 3, "capacity": 5_000})  # overloaded anyway

@@ -22,6 +22,8 @@ lazy from ...questions.tail_latency.idle import IdleHedge
 def framing_of(result: Stated, context: LessonContext) -> Framing:
     """Relate a result to the plan of a lesson, and to the answer for that plan."""
     match result:
+        case DowntimeByFailovers(counts_false_failovers=False):
+            return Framing(unused=("pauses", "pause", "disruption"), chart_subject=context.subject)
         case DowntimeByFailovers() | LossesByCause() | PlannedOutage():
             return Framing(chart_subject=context.subject)
         case UtilisationByLoad():

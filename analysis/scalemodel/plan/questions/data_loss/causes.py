@@ -8,7 +8,7 @@ lazy from matplotlib.axes import Axes
 from ....availability.loss_causes import DISKS, MISTAKES, SIMULTANEOUS_FAILURES
 from ....display import Stated, axes, format_frequency
 from ..answer.base_result import Result
-from .analysis import LossAnalysis
+from .analysis import BACKUP, LossAnalysis
 
 CAUSES = (DISKS, SIMULTANEOUS_FAILURES, MISTAKES)
 
@@ -25,8 +25,9 @@ class LossesByCause(Stated):
 
     @property
     def markdown(self) -> str:
-        """The frequency of data loss and the best countermeasure, in bold."""
-        return f"**{self._answer.decision}.**"
+        """The frequency of data loss and the best countermeasure, in bold, and what backups leave of all losses."""
+        with_backups = format_frequency(self._analysis.losses_by_measure[BACKUP].total)
+        return f"**{self._answer.decision}.** With backups, data is lost {with_backups}."
 
     def to_frame(self) -> pd.DataFrame:
         """Return the columns ``cause`` and ``losses_per_year``, with a row for each of the three causes."""

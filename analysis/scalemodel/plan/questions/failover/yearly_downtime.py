@@ -7,6 +7,7 @@ lazy from matplotlib.axes import Axes
 
 from ....display import Stated, axes, format_time
 from ....units import years
+from ...wording.text import joined
 from ..answer.base_result import Result
 from .analysis import FailoverAnalysis
 lazy from .... import charts
@@ -24,13 +25,27 @@ class DowntimeByFailovers(Stated):
     _analysis: FailoverAnalysis
 
     @property
+    def counts_false_failovers(self) -> bool:
+        """Whether the pauses matter, which takes the timers of an election."""
+        return self._analysis.election is not None
+
+    @property
     def markdown(self) -> str:
         """The advice in bold, and the downtime."""
         analysis = self._analysis
-        return (
+        return joined(
             f"**{self._answer.decision}.** One failover takes {format_time(analysis.takeover)} on average, "
-            f"which adds up to {format_time(analysis.leaderless_seconds)} per year."
+            f"which adds up to {format_time(analysis.leaderless_seconds)} per year.",
+            self._false_failovers_text,
         )
+
+    @property
+    def _false_failovers_text(self) -> str:
+        analysis = self._analysis
+        if analysis.election is None or not analysis.pauses:
+            return ""
+        total = analysis.yearly_downtime_with(analysis.election)
+        return f"With false failovers, it is {format_time(total)}."
 
     def to_frame(self) -> pd.DataFrame:
         """Return the columns ``failovers_per_year`` and ``downtime_seconds``, from few failovers to many."""

@@ -5,7 +5,8 @@ from dataclasses import dataclass
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
-from ....display import Stated, axes, format_count
+from ....display import Stated, axes, format_count, format_time
+from ...cluster_model.design.clients import DEFAULT_ATTEMPTS, DEFAULT_TIMEOUT
 from ..answer.base_result import Result
 from .analysis import RecoveryAnalysis
 lazy from .... import charts
@@ -24,8 +25,14 @@ class PlannedOutage(Stated):
 
     @property
     def markdown(self) -> str:
-        """Whether the cluster recovers and what to change, in bold."""
-        return f"**{self._answer.decision}.**"
+        """Whether the cluster recovers and what to change, in bold, and any default clients on which that rests."""
+        decision = f"**{self._answer.decision}.**"
+        if self._analysis.plan.design.clients or self._analysis.is_overloaded:
+            return decision
+        return (
+            f"{decision} This assumes the default of {DEFAULT_ATTEMPTS} attempts with a "
+            f"{format_time(DEFAULT_TIMEOUT)} timeout, because the plan has no `[clients]`."
+        )
 
     def to_frame(self) -> pd.DataFrame:
         """Return the columns ``time_s``, since the outage began, ``calls_per_s`` and ``successes_per_s``."""
