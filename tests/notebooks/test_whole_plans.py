@@ -132,7 +132,7 @@ def test_one_cluster_gets_its_verdict_and_the_lesson_on_the_example_system(noteb
     plan = even_cluster()
     names, texts = notebook("16", "the end", plan)
     assert "open notebook 00" in texts[0]
-    assert f"For your plan: {plan.evaluate().verdict}" in " ".join(texts[0].split())
+    assert "Your plan passes the capacity check." in texts[0]
     assert names["busiest"].name == "reviews"
 
 

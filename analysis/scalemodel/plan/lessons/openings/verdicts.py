@@ -2,14 +2,17 @@
 
 import math
 from dataclasses import dataclass
+from typing import Any
 
 lazy import pandas as pd
 lazy from matplotlib.axes import Axes
 
 from ....display import Stated, format_count
 from ...evaluation.cluster_evaluation import Evaluation
+from ...evaluation.estimates.estimate_wording import keys_to_state
+from ...evaluation.verdict import Verdict
 from ...plan import Plan
-from ...wording.text import joined
+from ...wording.text import joined, listed
 from ..framing.base import LessonContext
 from .charts import lowered
 lazy from ...evaluation.system_evaluation import SystemEvaluation
@@ -28,13 +31,16 @@ class ClusterVerdict(Stated):
 
     @property
     def markdown(self) -> str:
-        """The outcome in bold, and the change."""
+        """The outcome in bold, the change, and the reason."""
         evaluation = self.evaluation
-        outcome = "passes" if evaluation.holds else "fails"
-        if evaluation.holds and not evaluation.confirmed:
+        if not evaluation.holds:
+            outcome = "fails"
+        elif evaluation.confirmed:
+            outcome = "passes"
+        else:
             outcome = "is not confirmed to pass"
-        advice = f"Recommended: {evaluation.recommended}." if evaluation.recommended else ""
-        return joined(f"**{self.subject.capitalize()} {outcome} the capacity check.**", advice)
+        headline = f"**{self.subject.capitalize()} {outcome} the capacity check.**"
+        return joined(headline, _advice_text(evaluation), _reason_text(evaluation))
 
     def to_frame(self) -> pd.DataFrame:
         """Return the columns of the evaluation."""
@@ -54,10 +60,10 @@ class SystemVerdict(Stated):
 
     @property
     def markdown(self) -> str:
-        """The bottleneck in bold, and the verdict. A reader whose plan is one cluster gets the verdict on that."""
+        """The bottleneck in bold, the reason for the verdict, and the change. One cluster gets its own verdict."""
         if isinstance(own_plan := self.context.own_plan, Plan):
-            return f"For your plan: {own_plan.evaluate().verdict}"
-        return joined(self._bottleneck_text, self.evaluation.verdict)
+            return ClusterVerdict(own_plan.evaluate(), "your plan").markdown
+        return joined(self._bottleneck_text, _reason_text(self.evaluation), _advice_text(self.evaluation))
 
     @property
     def _bottleneck_text(self) -> str:
@@ -74,3 +80,22 @@ class SystemVerdict(Stated):
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the calls between the components, with their utilisations."""
         return self.evaluation.plot(ax) if ax else lowered(self.evaluation.plot(), DIAGRAM_SCALE)
+
+
+def _advice_text(evaluation: Verdict[Any]) -> str:
+    """Name the recommended change. A pass that is not confirmed calls for a measurement, and not for "no change"."""
+    option = evaluation.recommended
+    if option is None or (evaluation.holds and not evaluation.confirmed and not option.change):
+        return ""
+    return f"Recommended: {option}."
+
+
+def _reason_text(evaluation: Verdict[Any]) -> str:
+    """State the largest miss, else the inputs that a pass depends on, and else the headroom."""
+    decision = evaluation._decision
+    if (miss := decision.largest_miss) is not None:
+        return decision.words.failure(miss)
+    if decision.unconfirmed:
+        keys = listed([f"`{key}`" for key in keys_to_state(decision.unconfirmed)])
+        return f"It meets its targets with default values, but may miss them with the real ones. Set {keys}."
+    return evaluation._finding
