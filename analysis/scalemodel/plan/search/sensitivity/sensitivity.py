@@ -56,6 +56,8 @@ class Tornado(Shown):
     _resizes: Mapping[tuple[str, float] | None, str] = field(default_factory=dict)
     """Where nodes alone are not enough, the resize that is: by key and value, and under None for the plan itself."""
     _input_notes: tuple[str, ...] = ()
+    _unit: str = "node"
+    """What is counted. A serverless store has partitions."""
 
     @property
     def title(self) -> str:
@@ -67,15 +69,20 @@ class Tornado(Shown):
             if math.isinf(low):
                 cases = [(row["key"], row[end]) for row in self.table.to_dict("records") for end in ("low", "high")]
                 has_resizes = all(case in self._resizes for case in cases)
-                claim = "A resize besides nodes is needed" if has_resizes else "No number of nodes is enough"
+                claim = "A resize besides nodes is needed" if has_resizes else f"No number of {self._unit}s is enough"
                 return f"{self._horizon}{claim}, whichever input is varied"
-            return f"{self._horizon}{_nodes_needed_text(low)}, whichever input is varied"
+            return f"{self._horizon}{self._needed_text(low)}, whichever input is varied"
         end_sentences = [
             f"If it is {_value_text(top_input['key'], top_input[end])}, "
-            + _nodes_needed_text(top_input[f"nodes_{end}"], self._resizes.get((top_input["key"], top_input[end])))
+            + self._needed_text(top_input[f"nodes_{end}"], self._resizes.get((top_input["key"], top_input[end])))
             for end in ("low", "high")
         ]
         return f"{self._horizon}Input with the largest effect: {top_input['key']}. {'. '.join(end_sentences)}"
+
+    def _needed_text(self, count: float, resize: str | None = None) -> str:
+        if math.isinf(count):
+            return f"the plan needs {resize}" if resize else f"no number of {self._unit}s is enough"
+        return f"{counted(count, self._unit)} {'is' if count == 1 else 'are'} enough"
 
     def to_frame(self) -> pd.DataFrame:
         """Return `table`, which has a row for each input, the most sensitive first.
@@ -98,7 +105,7 @@ class Tornado(Shown):
     def _columns(self) -> dict[str, list[str]]:
         rows = self.table.to_dict("records")
         columns = {"input": [f"{row['key']} *" if row.get("default") else row["key"] for row in rows]}
-        for end, nodes_heading in (("low", "nodes"), ("high", "nodes ")):
+        for end, nodes_heading in (("low", f"{self._unit}s"), ("high", f"{self._unit}s ")):
             columns[f"{end} value"] = [_value_text(row["key"], row[end]) for row in rows]
             columns[nodes_heading] = [
                 self._resizes.get((row["key"], row[end]), "infeasible")
@@ -116,7 +123,7 @@ class Tornado(Shown):
     @property
     def _notes(self) -> list[str]:
         defaults_note = DEFAULTS_NOTE if any(self.table.get("default", ())) else ""
-        need = _nodes_needed_text(self.nodes, self._resizes.get(None))
+        need = self._needed_text(self.nodes, self._resizes.get(None))
         return list(filter(None, [f"With all inputs as in the plan, {need}.", defaults_note, self._note]))
 
     def _repr_html_(self) -> str:
@@ -152,7 +159,7 @@ class Tornado(Shown):
         ax.axvline(baseline, color="black", linewidth=1)
         ax.invert_yaxis()
         ax.legend()
-        ax.set(xlabel="nodes needed", xlim=(None, axis_limit), title="Sensitivity of the node count")
+        ax.set(xlabel=f"{self._unit}s needed", xlim=(None, axis_limit), title=f"Sensitivity of the {self._unit} count")
         return ax
 
 
@@ -172,12 +179,6 @@ def _value_text(key: str, value: float) -> str:
     if key == "workload.data":
         return format_bytes(value)
     return format_count(value)
-
-
-def _nodes_needed_text(nodes: float, resize: str | None = None) -> str:
-    if math.isinf(nodes):
-        return f"the plan needs {resize}" if resize else "no number of nodes is enough"
-    return f"{counted(nodes, 'node')} {'is' if nodes == 1 else 'are'} enough"
 
 
 def sensitivity(plan: BaseDescription, swing: float = DEFAULT_SWING) -> Tornado:
@@ -216,7 +217,8 @@ def tornado_of(plan: BaseDescription, swing: float = DEFAULT_SWING, decision: De
         inputs = cluster_inputs(plan, swing)
         nodes = _cluster_nodes(plan)
         note = _order_note(plan, nodes, decision)
-        tornado = Tornado(_table(inputs, partial(_cluster_nodes_with, plan)), nodes, _note=note)
+        unit = "partition" if plan.design.placing.is_serverless else "node"
+        tornado = Tornado(_table(inputs, partial(_cluster_nodes_with, plan)), nodes, _note=note, _unit=unit)
     else:
         variations = SystemVariations(cast("SystemDescription", plan), swing)
         inputs = list(variations.inputs())
