@@ -83,7 +83,7 @@ def test_a_plan_without_a_log_is_asked_for_a_load_test_and_not_sized_from_the_sa
 def test_a_plan_is_sized_from_its_own_log(notebook):
     plan = even_cluster().replace(rate=60_000)
     names, texts = notebook("15", "lesson", plan, log=SAMPLE_TEST)
-    nodes = 3 * math.ceil(2 * 120_000 / (0.6 * names["measured"]) / 2)
+    nodes = 3 * math.ceil(2 * 120_000 / (0.6 * names["lesson"].answer.capacity) / 2)
     assert f"the cluster needs {nodes} nodes" in texts[0]
 
 
@@ -216,5 +216,7 @@ def test_the_example_is_not_added_to_the_readers_other_plans(notebook, tmp_path)
     plan = even_cluster().replace(growth="50%", as_of="2027-01-01", **{"cluster.price": 1200})
     plan.to_toml(tmp_path / "search.toml")
     names, texts = notebook("17", "lesson", others=[str(tmp_path / "search.toml")])
-    assert [forecast.cost for forecast in names["together"].forecasts.values()] == pytest.approx([plan.forecast().cost])
-    assert "For the example alone" in texts[0]
+    assert [forecast.cost for forecast in names["given"].portfolio.forecasts.values()] == pytest.approx(
+        [plan.forecast().cost]
+    )
+    assert "The sections on a single plan use the example" in texts[0]

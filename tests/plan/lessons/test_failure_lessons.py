@@ -136,3 +136,11 @@ def test_the_first_answer_on_retries_names_the_default_clients_only_if_it_rests_
     assert "the default of 3 attempts with a 1 s timeout" in text()
     assert "default" not in text(clients={"timeout": "1 s", "attempts": 3})
     assert "default" not in text(cluster={"nodes": 6, "zones": 3, "capacity": 5_000})  # overloaded anyway
+
+
+def test_the_advice_for_the_example_has_its_own_line_if_a_plan_has_no_failover(tmp_path):
+    plan = Plan.of(system="cassandra", **EVEN).to_toml(tmp_path / "mine.toml")
+    notice, advice, *_ = opening(Lesson.read(plan, "configuration.toml", "failover"), "downtime").splitlines()
+    assert notice.startswith("**The question does not apply to your plan")
+    assert "Configure" not in notice
+    assert advice.startswith("- For the example, the answer would be: Configure clients")

@@ -9,7 +9,7 @@ import pytest
 from answer_length import MAX_WORDS_OF_DECISION
 from notebooks.test_other_clusters import run_for_text
 from notebooks.test_own_numbers import path_of
-from paths import ROOT
+from paths import ROOT, TEST_PLANS
 
 from scalemodel import Plan, read_plan
 from scalemodel.plan import Lesson
@@ -65,3 +65,9 @@ def test_the_first_answer_on_a_system_is_short_and_names_the_bottleneck(path):
     text = opening(path, SHOP)
     assert f"{read_plan(path).headroom().component} saturates first" in text
     assert len(text.split()) <= MAX_WORDS_OF_DECISION
+
+
+def test_a_serverless_store_is_sized_in_partitions():
+    sensitivity = read_plan(TEST_PLANS / "questions" / "dynamodb.toml").sensitivity()
+    assert "partitions are enough" in sensitivity.title
+    assert not re.search(r"nodes? (is|are) enough", str(sensitivity))

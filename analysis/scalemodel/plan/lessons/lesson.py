@@ -2,7 +2,7 @@
 
 import os
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Self, cast
 
@@ -196,10 +196,10 @@ class Lesson:
 
         Parameters
         ----------
-        result : VnodeTarget, CacheTarget, the evaluation of `plan`, or a part of `answer`
+        result : VnodeTarget, CacheTarget, the evaluation of `plan`, a forecast, load tests, or a part of `answer`
             A result for the `numbers` of the lesson.
         """
-        context = LessonContext(self.plan, self.answer, self.subject, self.is_example, self.own_plan)
+        context = LessonContext(self.plan, self.answer, self.subject, self.is_example, self.own_plan, self.numbers)
         result = stated(result, context)
         framing = framing_of(result, context)
         text = joined(framing.before, result.markdown, framing.after)
@@ -247,6 +247,8 @@ class Lesson:
             text = f"{text}\n- {sentence(self.reason)} {self._example_notice}"
         elif notice and self.is_example and self._has_log:  # the text is about the log, which is the reader's too
             text = f"{text}\n- {notice.replace('**', '')}"
+        elif self.reason in (DOES_NOT_APPLY, WHOLE_SYSTEM):  # advice for the example is no order for the reader
+            text = f"{notice}\n- For {self.subject}, the answer would be: {text.replace('**', '')}"
         elif notice:
             text = f"{notice} {text.replace('**', '')}"
         sources = sources_text({name: origin for name, origin in self._origins.items() if name not in unused})
@@ -312,6 +314,10 @@ class Lesson:
         elif self.is_example:
             display(self._own_answer or Answer(f"There is no verdict, because {self.reason}."))
             return
+        lesson = replace(self, answer=self.numbers.worked_answer) if self.is_example else self
+        lesson._show_whole_answer(parts)
+
+    def _show_whole_answer(self, parts: Sequence[str]) -> None:
         print(self.plan.summary)
         if change := what_if_text(self.answer):
             display(Answer(f"*{change}* {self.answer.decision}."))

@@ -12,8 +12,10 @@ from ...plan import Plan, read_plan
 from ...questions import question_of
 from .base import FirstCell
 from .caches import read_requests
+from .forecasts import read_other_plans
 
 READERS: Mapping[Callable[[FirstCell], None], tuple[str, ...]] = {
+    read_other_plans: ("others",),
     read_requests: (),
 }
 """The reader of each subject, with the parameters that only it can read. Each runs for every lesson."""

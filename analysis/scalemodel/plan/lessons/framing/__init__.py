@@ -17,6 +17,8 @@ lazy from ...questions.quorum_systems.throughput import QuorumThroughput
 lazy from ...questions.recovery.planned_outage import PlannedOutage
 lazy from ...questions.replicas_and_zones.factors import ReplicationFactors
 lazy from ...questions.tail_latency.idle import IdleHedge
+lazy from ..openings.forecasts import NextOrder
+lazy from ..openings.load_tests import CapacityForPlan, ThroughputOfTest
 
 
 def framing_of(result: Stated, context: LessonContext) -> Framing:
@@ -28,6 +30,12 @@ def framing_of(result: Stated, context: LessonContext) -> Framing:
             return Framing(chart_subject=context.subject)
         case UtilisationByLoad():
             return Framing(unused=("spike", "duration"), chart_subject=context.subject)
+        case NextOrder():
+            return Framing(unused=("on_demand",))
+        case CapacityForPlan(is_sample=True):
+            return Framing(unused=("tested",))
+        case ThroughputOfTest():
+            return Framing(unused=("store", "nodes"))
         case VnodeTarget():
             return vnodes_framing(context)
         case IdleHedge():

@@ -11,6 +11,7 @@ class LessonContext(NamedTuple):
     subject: str
     is_example: bool
     own_plan: Any = None
+    numbers: Any = None
 
 
 class Framing(NamedTuple):

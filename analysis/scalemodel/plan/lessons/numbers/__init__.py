@@ -1,8 +1,10 @@
 """The numbers that the cells of a lesson read, as ``given``."""
 
 from .failures import FailureNumbers
+from .forecasts import ForecastNumbers
 from .hot_keys import HotKeyNumbers
 from .latency import LatencyNumbers
+from .load_tests import LoadTestNumbers
 from .moving_data import MovingDataNumbers
 from .placement import PlacementNumbers
 from .replicas import ReplicaNumbers
@@ -14,6 +16,8 @@ class Numbers(
     LatencyNumbers,
     MovingDataNumbers,
     FailureNumbers,
+    ForecastNumbers,
+    LoadTestNumbers,
     PlacementNumbers,
     ReplicaNumbers,
     SizingNumbers,

@@ -3,8 +3,12 @@
 from ....display import Shown, Stated
 from ...evaluation.cluster_evaluation import Evaluation
 from ..framing.base import LessonContext
+from .forecasts import forecast_opening
+from .load_tests import load_test_opening
 from .verdicts import ClusterVerdict, SystemVerdict
 lazy from ...evaluation.system_evaluation import SystemEvaluation
+lazy from ...questions.forecast import Forecast
+lazy from ...questions.load_tests import LoadTests
 
 
 def stated(result: Shown, context: LessonContext) -> Stated:
@@ -16,4 +20,8 @@ def stated(result: Shown, context: LessonContext) -> Stated:
             return ClusterVerdict(result, context.subject)
         case SystemEvaluation():
             return SystemVerdict(result, context)
+        case Forecast():
+            return forecast_opening(result, context)
+        case LoadTests():
+            return load_test_opening(result, context)
     raise TypeError(f"a lesson cannot open with a {type(result).__name__}")
