@@ -75,7 +75,8 @@ def test_the_causes_add_up_to_the_losses_even_if_one_is_absent():
 
 @pytest.mark.parametrize(("zones", "wiped"), [(1, 1.0), (3, 0.05)])
 def test_a_power_cut_wipes_the_memory_of_one_zone(numbers_of, zones, wiped):
-    tables = {"workload": {"rate": 100}, "cluster": {"nodes": 6, "zones": zones}, "risks": {"failures_per_year": 0.1}}
+    risks = {"failures_per_year": 0.1, "repair": "1 h"}
+    tables = {"workload": {"rate": 100}, "cluster": {"nodes": 6, "zones": zones}, "risks": risks}
     given = numbers_of("archive.toml", "data-loss", system="redis", **tables)
     assert (given.failures_per_year, given.wiped_share) == (0.1, wiped)
 

@@ -42,7 +42,7 @@ def test_a_pass_that_is_not_confirmed_names_the_reading_that_confirms_it(tmp_pat
     path.write_text(tables, encoding="utf-8")
     text = opening(path, "orders.toml")
     assert text.startswith("**Your plan is not confirmed to pass the capacity check.** It meets its targets with")
-    assert "`observed.cpu`" in text
+    assert "Set `cluster.cpu`" in text
     assert "no change" not in text
 
     reading = re.search(r"`(observed = \{.*?\})`", notebook_text)[1]

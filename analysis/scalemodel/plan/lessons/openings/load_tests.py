@@ -78,9 +78,7 @@ class CapacityForPlan(Stated):
     def _load_label(self) -> str:
         """The name of the highest load, with its situation and its date."""
         analysis = self.answer._analysis
-        states = {each: state for each, state in analysis.at_horizon._decision.states.items() if each.asked}
-        busiest = max(states, key=lambda situation: states[situation].cpu.utilisation.median)
-        return f"load of the busiest node{analysis.when}\n({busiest.label})"
+        return f"load of the busiest node{analysis.when}\n({analysis.busiest_situation.label})"
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw a bar for the load and for each capacity."""

@@ -2,6 +2,7 @@
 
 import math
 from dataclasses import dataclass
+from textwrap import fill
 from typing import Any
 
 lazy import pandas as pd
@@ -20,6 +21,9 @@ lazy from ...evaluation.system_evaluation import SystemEvaluation
 BARS_SCALE = 0.85
 DIAGRAM_SCALE = 0.62
 """The heights of the charts in an opening, as shares of their usual ones."""
+
+TITLE_WIDTH = 44
+"""The characters in a line of the title, which begins to the right of the names of the situations."""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -48,7 +52,9 @@ class ClusterVerdict(Stated):
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw how much of each limit is used in each situation."""
-        return self.evaluation.plot(ax) if ax else lowered(self.evaluation.plot(), BARS_SCALE)
+        ax = self.evaluation.plot(ax) if ax else lowered(self.evaluation.plot(), BARS_SCALE)
+        ax.set_title(fill(ax.get_title(), TITLE_WIDTH))
+        return ax
 
 
 @dataclass(frozen=True, eq=False, repr=False)

@@ -7,6 +7,7 @@ from typing import Any
 
 from ...._planner.fix import Fix
 from ...._planner.interface import Change
+from ...cluster_model.checks.situations import ClusterSituation
 from ...cluster_model.model import ClusterModel, fewest_nodes
 from ...cluster_model.state.state import Model
 from ...evaluation.cluster_evaluation import Evaluation
@@ -100,12 +101,17 @@ class LoadTestAnalysis(Analysis):
         return f" in {period}" if period else ""
 
     @cached_property
+    def busiest_situation(self) -> ClusterSituation:
+        """The situation at the horizon, among those in which targets apply, with the highest load on one node."""
+        states = self.at_horizon._decision.states
+        with_targets = [situation for situation in states if situation.asked]
+        return max(with_targets, key=lambda situation: states[situation].cpu.utilisation.median)
+
+    @cached_property
     def busiest_node_rate(self) -> float:
         """Operations per second of the busiest node at the horizon, in the worst situation in which targets apply."""
-        states_with_targets = [
-            state for situation, state in self.at_horizon._decision.states.items() if situation.asked
-        ]
-        return max(state.cpu.utilisation.median for state in states_with_targets) * self.measured_plan.design.capacity
+        state = self.at_horizon._decision.states[self.busiest_situation]
+        return state.cpu.utilisation.median * self.measured_plan.design.capacity
 
     @property
     def matching_rate(self) -> float:
