@@ -28,9 +28,10 @@ class ThroughputOfTest(Stated):
     @property
     def markdown(self) -> str:
         """The throughput of the test and of a node, in bold."""
-        per_node = self.node.planned_capacity.estimate.value
+        sustained = self.node._saturation_rate
+        per_node = sustained / self.node.nodes
         return (
-            f"The test sustains **{_amount_text(per_node * self.node.nodes, self.node)} requests/s**, or "
+            f"The test sustains **{_amount_text(sustained, self.node)} requests/s**, or "
             f"**{format_count(per_node)} operations/s** per node if each request goes to one replica. "
             "Set `plan` to count its replicas and to size a cluster. "
             "The rest of this notebook describes the example and its own test."
