@@ -12,8 +12,9 @@ from .charts import lowered
 lazy from ...portfolio.portfolio import Portfolio
 lazy from ...questions.forecast import Forecast
 
-CHART_SCALE = 0.68
-"""The height of the chart, as a share of its usual one."""
+FORECAST_SCALE = 0.68
+BUDGET_SCALE = 0.8
+"""The heights of the charts, as shares of their usual ones."""
 
 
 def forecast_opening(answer: Forecast, context: LessonContext) -> Stated:
@@ -40,7 +41,7 @@ class NextOrder(Stated):
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the forecast, and the capacity with each order."""
-        ax = self.forecast.plot(ax) if ax else lowered(self.forecast.plot(), CHART_SCALE)
+        ax = self.forecast.plot(ax) if ax else lowered(self.forecast.plot(), FORECAST_SCALE)
         ax.set_title(f"Peak load and capacity of {self.subject}")
         return ax
 
@@ -64,4 +65,4 @@ class NextOrderOfAll(Stated):
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw the cost of each quarter by plan."""
-        return self.portfolio.plot(ax) if ax else lowered(self.portfolio.plot(), CHART_SCALE)
+        return self.portfolio.plot(ax) if ax else lowered(self.portfolio.plot(), BUDGET_SCALE)
