@@ -35,6 +35,9 @@ from .errors import InputError
 FOLDER = "SCALEMODEL_DATA"
 """The environment variable that names a folder of downloaded files."""
 
+_FIRST_CACHE_KEYS = frozendict({"5871b881b341": "b33a21738d3e"})
+"""By the start of its digest, the folder of a data set that was first cached under another digest of the same data."""
+
 
 class DatasetUnavailable(OSError):
     """A data set is not on this machine and could not be downloaded."""
@@ -62,7 +65,8 @@ class _Dataset:
     def candidate_paths(self) -> list[Path]:
         """Possible paths of the converted file. The last is in the cache, keyed by digest so that it is never stale."""
         paths = [folder / self.file for folder in _data_folders()]
-        return [*paths, _cache_folder() / self.sha256[:12] / Path(self.file).name]
+        key = self.sha256[:12]
+        return [*paths, _cache_folder() / _FIRST_CACHE_KEYS.get(key, key) / Path(self.file).name]
 
 
 @cache
