@@ -214,6 +214,16 @@ def test_a_row_that_is_spelled_otherwise_than_its_column_is_refused(diagonal, or
         frame_of(round_trips=matrix)
 
 
+def test_a_matrix_whose_rows_are_all_spelled_otherwise_is_refused():
+    matrix = pd.DataFrame([[0.0005, 0.08], [0.08, 0.0005]], ["us", "eu"], ["US", "EU"])
+    with pytest.raises(InputError, match="a row 'us' but no such column"):
+        frame_of(round_trips=matrix, regions=2)
+    with pytest.raises(InputError, match="must name the regions"):
+        frame_of(round_trips=matrix.reset_index(), regions=2)
+    one_cell = frame_of(round_trips=matrix.loc[["us"], ["EU"]], regions=2)
+    pd.testing.assert_frame_equal(one_cell, frame_of(round_trips={("us", "EU"): 0.08}, regions=2))
+
+
 def test_known_regions_have_the_round_trips_of_a_plan():
     regions = ["us-east-1", "eu-west-1"]
     plan = Plan.of(system="cassandra", workload={"rate": 1}, cluster={"nodes": 6, "capacity": 9, "regions": regions})

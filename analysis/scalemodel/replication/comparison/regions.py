@@ -135,7 +135,8 @@ def _pairs_of_frame(frame: pd.DataFrame) -> Pairs:
     first_name, *other_names = frame.columns
     if not set(map(_region_name, frame[first_name])).isdisjoint(map(_region_name, other_names)):
         return _pairs_of_matrix(frame.set_index(first_name))
-    if len(other_names) != 2 or (frame[first_name].dtype.kind in "iufm" and frame[first_name].notna().any()):
+    has_times_as_names = frame.iloc[:, :2].select_dtypes(["number", "timedelta"]).notna().any(axis=None)
+    if len(other_names) != 2 or has_times_as_names:
         raise InputError(
             "round_trips must name the regions in its index and its columns, or have three columns such as src, "
             "dst and rtt_ms"
@@ -179,14 +180,15 @@ def _refuse_two_spellings(rows: Sequence[str], columns: Sequence[str], pairs: Pa
     """Refuse a square matrix in which the row of a region is spelled otherwise than its column.
 
     A triangle without its empty row and column also has a row that is no column. But it has a round trip where these
-    two meet, and none from a region to itself.
+    two meet, and none from a region to itself. Only a triangle of one cell has no region in both.
     """
     odd_rows = [name for name in rows if name not in columns]
     odd_columns = [name for name in columns if name not in rows]
-    if len(rows) != len(columns) or not odd_columns or not 0 < len(odd_rows) < len(rows):
+    if len(rows) != len(columns) or len(rows) == 1 or not (odd_rows and odd_columns):
         return
     has_diagonal = any(pairs.get((name, name)) for name in rows)
-    if has_diagonal or any((row, column) not in pairs for row, column in product(odd_rows, odd_columns)):
+    odd_cells_are_filled = all(cell in pairs for cell in product(odd_rows, odd_columns))
+    if odd_rows == rows or has_diagonal or not odd_cells_are_filled:
         raise InputError(
             f"round_trips has a row {odd_rows[0]!r} but no such column, and a column {odd_columns[0]!r} but no such "
             "row: spell each region the same in both"
