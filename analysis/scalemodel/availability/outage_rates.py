@@ -54,7 +54,8 @@ def logged_rates(states: DownStates, fleet: Fleet, lengths: Floats, period: floa
                 sizes.append(parts.sizes.sum())
         if replays:
             own, _ = _own_downtime(states, unshared, period)
-            excesses = [[replayed - _by_chance(count, own) for count, replayed in replay] for replay in replays]
+            by_chance = {count: _by_chance(count, own) for count in range(2, 6)}
+            excesses = [[replayed - by_chance[count] for count, replayed in replay] for replay in replays]
             excess = np.average(excesses, axis=0, weights=sizes).max()
             rates[level] = float(np.clip(excess - sum(rates.values()), 0, 1))
     own, default_part = _own_downtime(states, unshared, period)
