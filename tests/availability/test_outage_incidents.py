@@ -116,10 +116,14 @@ def test_a_fleet_in_one_stated_zone_gains_from_three():
 
 @pytest.mark.parametrize("form", ["frame", "csv"])
 @pytest.mark.parametrize(
-    ("nodes", "down", "places"),
-    [(TWELVE, range(4), "3 zones"), (TWELVE, range(5), "3 zones"), (REGIONS, range(6), "3 regions and 9 zones")],
+    ("nodes", "down", "logged", "places"),
+    [
+        (TWELVE, range(4), "1 zone", "3 zones"),
+        (TWELVE, range(5), "2 zones", "3 zones"),
+        (REGIONS, range(6), "1 region and 3 zones", "3 regions and 9 zones"),
+    ],
 )
-def test_the_log_gives_the_places_that_nodes_lacks(nodes, down, places, form, tmp_path):
+def test_the_log_gives_the_places_that_nodes_lacks(nodes, down, logged, places, form, tmp_path):
     rows = incident(down).merge(nodes).rename(columns={"zone": "Availability Zone"})
     if form == "csv":
         rows.to_csv(rows := tmp_path / "log.csv")
@@ -127,7 +131,10 @@ def test_the_log_gives_the_places_that_nodes_lacks(nodes, down, places, form, tm
     for fleet in (len(nodes), [str(node) for node in nodes["node"][::-1]]):
         log = read_outages(rows, fleet, **YEAR)
         assert log.to_toml() == stated.to_toml()
-        assert log.notes[0].startswith(f"The places are those of the log: {places}. Nodes without an outage")
+        assert log.notes[0] == (
+            f"The places are those of the log: {logged}. Nodes without an outage were assumed to fill them and form "
+            f"further ones, which makes {places}."
+        )
 
 
 @pytest.mark.parametrize(
