@@ -125,6 +125,9 @@ def test_the_name_of_an_incident_is_no_node(node, other):
         "Host,Created,Resolved\nb,30/Jun/26 12:00 AM,ongoing\na,03/Feb/26 9:00 AM,03/Feb/26 3:00 PM",
         "host,opened_at,closed_at\na,2026-02-03 09:00,2026-02-03 15:00\nb,2026-06-30 00:00,Ongoing",
         "host,created,start,end\na,2026-01-01,2026-02-03 09:00,2026-02-03 15:00\nb,2026-01-01,2026-06-30,",
+        "node,created,start_date,end_date,closed\na,2026-02-04,2026-02-03 09:00,2026-02-03 15:00,2026-02-09\n"
+        "b,2026-06-29,2026-06-30,,",
+        "node,date,start,end\na,2026-02-03,09:00,15:00\nb,2026-03-30,00:00,24:00",
         "node,date,start,end\na,2026-02-03,09:00,15:00\nb,2026-06-30,00:00,",
         "node;date;start;end\na;03.02.2026;21:00;03:00\nb;30.06.2026;00:00;",
         "node,Start Date,Start Time,End Date,End Time\na,2026-02-03,9:00,,12:00\nb,2026-06-01,9:00,2026-06-02,12:00",
@@ -144,6 +147,34 @@ def test_an_end_on_the_next_day_is_counted(read):
     assert log.notes[0] == "Rows with an earlier time of day as their end, which end on the next day: 1."
     with pytest.raises(InputError, match="row 2 of the log has no date"):
         read("node,date,start,end\na,2026-02-03,23:00,01:00\nb,,01:00,03:00")
+
+
+@pytest.mark.parametrize("period", [{"start": "10:00", "end": "23:00"}, {"start": 10 * hours, "end": 23 * hours}])
+def test_the_period_of_one_day_can_be_times_of_day(period):
+    rows = pd.DataFrame({"node": ["a", "b"], "date": "2026-02-03", "start": "09:00", "end": ["12:00", "11:00"]})
+    log = read_outages(rows, 12, **period)
+    assert (log.period, hours_down(log)) == (13 * hours, 3)
+    with pytest.raises(InputError, match="several dates, so start and end need theirs"):
+        read_outages(rows.assign(date=["2026-02-03", "2026-02-04"]), 12, **period)
+
+
+@pytest.mark.parametrize(("nodes", "outages"), [(("1,0", "2,0"), 2), (("1,0", "2"), 3), (("1,2", "3,4"), 4)])
+def test_numbers_with_a_decimal_comma_are_no_lists(nodes, outages):
+    assert read_outages(frame([(node, *TIMES) for node in nodes]), 12, **PERIOD).outages == outages
+
+
+def test_the_column_with_the_stated_names_is_the_node(read):
+    text = "name,host,start,end\n" + "\n".join(",".join([name, f"10.0.0.{i}", *TIMES]) for i, name in enumerate("ab"))
+    assert read(text, ["a", "b", "c"]).outages == read(text, ["10.0.0.0", "10.0.0.1"]).outages == 2
+
+
+def test_the_rows_of_a_file_keep_their_numbers(tmp_path):
+    row = ",".join(ONE)
+    (path := tmp_path / "log.csv").write_text(f"node,start,end\n{row},\n{row}, \n```\n", encoding="utf-8")
+    assert hours_down(read_outages(path, 12, **PERIOD)) == 6
+    path.write_text(f"node,start,end\n{row}\n{row}\n{row},x\n", encoding="utf-8")
+    with pytest.raises(InputError, match="row 3 has 4 fields"):
+        read_outages(path, 12, **PERIOD)
 
 
 def test_the_notes_are_shown_as_text():

@@ -183,13 +183,15 @@ class _SplitLines:
 
 
 def _padded(rows: list[tuple[int, tuple[str, ...]]], names: Collection[str]) -> list[tuple[int, tuple[str, ...]]]:
-    """Add empty fields to the rows that are shorter than the header, which is the first row with the most `names`."""
+    """Add or drop empty last fields, to fit the rows to the header, which is the first row with the most `names`."""
     counts = [sum(plain(field) in names for field in fields) for _, fields in rows[:SAMPLE_LINES]]
     if max(counts, default=0) < 2:
         return rows
     header = counts.index(max(counts))
     width = len(rows[header][1])
-    return rows[:header] + [(line, fields + ("",) * (width - len(fields))) for line, fields in rows[header:]]
+    return rows[:header] + [
+        (line, fields if any(fields[width:]) else (fields + ("",) * width)[:width]) for line, fields in rows[header:]
+    ]
 
 
 def _split_rows(lines: Sequence[str], separator: str) -> Iterator[tuple[int, tuple[str, ...]]]:

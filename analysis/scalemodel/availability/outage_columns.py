@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from io import BytesIO
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -30,17 +30,20 @@ COLUMN_NAMES: dict[str, Sequence[str]] = {
     "node": sorted(NODE_COLUMN_NAMES["node"], key=("name", "address").__contains__),
     "start": (
         *("start", "start_time", "started", "started_at", "starts_at", "begin", "from"),
-        *("time_start", "opened", "opened_at", "created", "created_at", "time", "start_date"),
+        *("time_start", "start_date", "opened", "opened_at", "created", "created_at", "time"),
     ),
     "end": (
         *("end", "end_time", "ended", "ended_at", "ends_at", "resolved", "resolved_at", "until", "to"),
-        *("time_end", "recovery_time", "closed", "closed_at", "end_date"),
+        *("time_end", "recovery_time", "end_date", "closed", "closed_at"),
     ),
     "start day": ("start_date", "date"),
     "end day": ("end_date",),
     **{level: NODE_COLUMN_NAMES[level] for level in PLACES},
 }
-"""The names that each column may have, in order of preference. The first three are required."""
+"""The names that each column may have, in order of preference. The first three are required.
+
+A ticket is opened and closed later than its outage starts and ends, so its own times come late.
+"""
 
 NO_END = MISSING_VALUES | {"unknown", "ongoing", "open", "unresolved"}
 """What trackers write for an outage that has not ended, in lower case."""
@@ -62,16 +65,21 @@ class LogColumns(NamedTuple):
     """The first starts, which can show the order of day and month."""
     lacks_days: bool
     """Whether the starts are only times of day."""
+    joined_days: Floats
+    """The distinct dates that a column of their own added to the starts, in seconds."""
 
 
-def read_columns(source: Any, dates: str | None) -> LogColumns:
+def read_columns(source: Any, dates: str | None, known_nodes: Collection[str]) -> LogColumns:
     """Return the columns of a frame or a file. Each row has a node and a start."""
     cells, separator = _cells(source)
-    names = _roles(cells.columns)
+    candidates = _candidates(cells.columns)
+    names = {role: columns[0] for role, columns in candidates.items()}
+    names["node"] = max(candidates["node"], key=lambda name: cells[name].isin(known_nodes).any())
     cells[names["end"]] = _without(cells[names["end"]], NO_END)
     node, start = (_without(cells[names[role]], MISSING_VALUES) for role in ("node", "start"))
     has_times = start.notna() | cells[names["end"]].notna()
-    is_outage = (has_times | (node.notna() & ~node.str.fullmatch(TOTAL))) & start.ne(names["start"])
+    is_total = node.mask(has_times).dropna().str.fullmatch(TOTAL).reindex(cells.index, fill_value=False)
+    is_outage = (has_times | (node.notna() & ~is_total)) & start.ne(names["start"])
     for role, values in {"node": node, "start": start}.items():
         _refuse_gaps(values[is_outage], role)
     cells = cells[is_outage]
@@ -91,17 +99,21 @@ def read_columns(source: Any, dates: str | None) -> LogColumns:
 
     starts, ends = seconds("start"), seconds("end")
     lacks_days = _has_times_of_day(table, start_name)
+    joined_days = np.empty(0)
     if lacks_days and "start day" in names:
-        starts += seconds("start day")
+        start_days = seconds("start day")
+        joined_days = np.unique(start_days)
+        starts += start_days
         _refuse_gaps(starts, "date")
         lacks_days = False
     is_overnight = pd.Series(False, cells.index)
     if not lacks_days and _has_times_of_day(table, names["end"]):
         end_days = seconds("end day")
         is_overnight = end_days.isna() & ends.lt(starts % days)
-        ends = (end_days + ends).fillna(starts + (ends - starts) % days)
+        ends += end_days.fillna((starts // days + is_overnight) * days)
     rows = rows.assign(start=starts, end=ends.fillna(np.inf), is_overnight=is_overnight)
-    return LogColumns(rows, to_seconds, [*table.examples(start_name), *table.other_dates(start_name)], lacks_days)
+    written_dates = [*table.examples(start_name), *table.other_dates(start_name)]
+    return LogColumns(rows, to_seconds, written_dates, lacks_days, joined_days)
 
 
 def _cells(source: Any) -> tuple[pd.DataFrame, str]:
@@ -111,8 +123,7 @@ def _cells(source: Any) -> tuple[pd.DataFrame, str]:
         if path.suffix.lower() != ".parquet":
             usual_names = [name for names in COLUMN_NAMES.values() for name in names]
             table = Table(path, usual_names, named=True, has_short_rows=True)
-            rows = {number: tuple(fields.values()) for number, fields in table.rows()}
-            return pd.DataFrame(list(rows.values()), list(rows), list(table.names), "str"), table.layout.separator
+            return table.cells(), table.layout.separator
         with malformed_as(f"{path} is not a readable Parquet file"):
             source = pd.read_parquet(path)
     if not is_frame(source):
@@ -121,7 +132,9 @@ def _cells(source: Any) -> tuple[pd.DataFrame, str]:
     frame = frame.reset_index([name for name in frame.index.names if name and name not in frame.columns])
     frame = frame.rename(columns=str).set_axis(range(1, len(frame) + 1))
     frame = frame.loc[:, ~frame.columns.duplicated()]
-    return pd.DataFrame({name: _as_text(frame[name]) for name in _roles(frame.columns).values()}), ","
+    candidates = _candidates(frame.columns)
+    names = [*candidates.pop("node"), *(columns[0] for columns in candidates.values())]
+    return pd.DataFrame({name: _as_text(frame[name]) for name in names}), ","
 
 
 def _as_text(values: pd.Series) -> pd.Series:
@@ -146,13 +159,13 @@ def _as_table(cells: pd.DataFrame, separator: str, dates: str | None) -> Table:
     return Table(lambda: BytesIO(text.getvalue()), list(cells.columns), named=True, dates=dates)
 
 
-def _roles(columns: Iterable[str]) -> dict[str, str]:
-    """Return the column of each role that has one, whatever its case and its unit."""
+def _candidates(columns: Iterable[str]) -> dict[str, list[str]]:
+    """Return the columns that can have each role, from the best on, whatever their case and their unit."""
     spellings = {name: (plain(name), split_time_unit(name)[0]) for name in columns}
     names = {}
     for role, usual_names in COLUMN_NAMES.items():
         if matches := [name for usual in usual_names for name in spellings if plain(usual) in spellings[name]]:
-            names[role] = matches[0]
+            names[role] = matches
         elif role in ("node", "start", "end"):
             raise InputError(
                 f"the log must have the columns node, start and end, but has no {role} (got {quoted(list(spellings))})"
