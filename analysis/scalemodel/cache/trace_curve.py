@@ -79,6 +79,10 @@ def miss_ratio_curve(
         ``at(size)`` is the miss ratio, from 0 to 1, and ``size_for(hit_ratio=0.9)`` the size for a target. `compulsory`
         is the miss ratio that remains at any size. A sampled curve has the confidence band `low` and `high`.
 
+    See Also
+    --------
+    scalemodel.cache.che : For a popularity law, if there is no log.
+
     Notes
     -----
     In the log of a cache (see ``count`` of `Trace`), only reads count: a write stores, a delete frees and a key
