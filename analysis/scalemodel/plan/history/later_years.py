@@ -26,7 +26,7 @@ def unusual_offsets(logs: Floats) -> Floats:
     if len(logs) < NEARBY_MONTHS - 1:  # no three other rows can outvote a month
         return offsets
     rows = np.arange(len(logs))
-    for row in rows:
+    for row in range(len(logs)):
         start = max(min(row - NEARBY_MONTHS // 2, len(logs) - NEARBY_MONTHS), 0)
         nearby = rows[start : start + NEARBY_MONTHS]
         others = nearby[nearby != row]
