@@ -210,3 +210,11 @@ def test_a_limit_in_percent_chooses_the_same_hashing_scheme_as_its_multiple():
         return names["qualified"]
 
     assert qualified("5%") == qualified(1.05) != qualified("50%")
+
+
+@pytest.mark.parametrize("number", ["02", "06", "07"])
+def test_the_advice_for_the_example_is_set_apart_once_if_the_question_does_not_apply(number):
+    _, (text,), _ = run_notebook(number, whole=False, plan=str(TEST_PLANS / "notebooks" / "postgresql.toml"))
+    _, advice, _ = text.splitlines()
+    assert advice.startswith("- For the example, the answer would be: ")
+    assert advice.count("For the example") == 1

@@ -43,7 +43,8 @@ def framing_of(result: Stated, context: LessonContext) -> Framing:
         case IdleLevels():
             return levels_framing(context)
         case CopyingByThrottle() | LeaderMedians():
-            return Framing(before=f"For {context.subject}:")
+            has_notice = context.is_example and context.own_plan is not None  # which names the example itself
+            return Framing(before="" if has_notice else f"For {context.subject}:")
         case QuorumThroughput():
             return Framing(chart_subject=context.subject)
         case CacheTarget():
