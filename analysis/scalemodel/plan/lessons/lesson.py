@@ -23,6 +23,7 @@ from .framing.base import LessonContext
 from .notices import cluster_text, no_cache_text, overload_text, remedy_text, what_if_text, without_idle_what_if
 from .numbers import Numbers
 from .openings import stated
+from .openings.base import OpeningContext
 from .origins import EXAMPLE, FIRST_CELL, number_and_origin, origins_in_log, sources_text
 from .replica_options import replica_options
 from .unsuited import why_unsuited
@@ -199,9 +200,8 @@ class Lesson:
         result : VnodeTarget, CacheTarget, the evaluation of `plan`, a forecast, load tests, or a part of `answer`
             A result for the `numbers` of the lesson.
         """
-        context = LessonContext(self.plan, self.answer, self.subject, self.is_example, self.own_plan, self.numbers)
-        result = stated(result, context)
-        framing = framing_of(result, context)
+        result = stated(result, OpeningContext(self.plan, self.own_plan, self.numbers, self.subject, self.is_example))
+        framing = framing_of(result, LessonContext(self.plan, self.answer, self.subject, self.is_example))
         text = joined(framing.before, result.markdown, framing.after)
         self.show_answer(text, unused=framing.unused, what_if=framing.what_if)
         ax = result.plot()

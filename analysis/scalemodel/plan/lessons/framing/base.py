@@ -10,8 +10,6 @@ class LessonContext(NamedTuple):
     answer: Any
     subject: str
     is_example: bool
-    own_plan: Any = None
-    numbers: Any = None
 
 
 class Framing(NamedTuple):

@@ -2,7 +2,7 @@
 
 from ....display import Shown, Stated
 from ...evaluation.cluster_evaluation import Evaluation
-from ..framing.base import LessonContext
+from .base import OpeningContext
 from .forecasts import forecast_opening
 from .load_tests import load_test_opening
 from .verdicts import ClusterVerdict, SystemVerdict
@@ -11,7 +11,7 @@ lazy from ...questions.forecast import Forecast
 lazy from ...questions.load_tests import LoadTests
 
 
-def stated(result: Shown, context: LessonContext) -> Stated:
+def stated(result: Shown, context: OpeningContext) -> Stated:
     """Return a result that can open a notebook."""
     match result:
         case Stated():

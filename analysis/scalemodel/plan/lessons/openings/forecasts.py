@@ -7,7 +7,7 @@ lazy from matplotlib.axes import Axes
 
 from ....display import Stated
 from ...wording.text import counted
-from ..framing.base import LessonContext
+from .base import OpeningContext
 from .charts import lowered
 lazy from ...portfolio.portfolio import Portfolio
 lazy from ...questions.forecast import Forecast
@@ -17,7 +17,7 @@ BUDGET_SCALE = 0.8
 """The heights of the charts, as shares of their usual ones."""
 
 
-def forecast_opening(answer: Forecast, context: LessonContext) -> Stated:
+def forecast_opening(answer: Forecast, context: OpeningContext) -> Stated:
     """Return the opening for all plans of the first cell."""
     portfolio = context.numbers.portfolio
     return NextOrder(answer, context.subject) if portfolio is None else NextOrderOfAll(portfolio, context.is_example)
