@@ -23,6 +23,8 @@ class _ShownBriefly(Exception):
         """Return the lines that IPython shows in place of a traceback: the cell's failing line, and the message."""
         frames = traceback.extract_tb(self.__traceback__)
         cell_lines = [f"----> {frame.lineno} {frame.line}" for frame in frames if frame.name == "<module>"]
+        if cell_lines and "Lesson.read(" in cell_lines[0]:  # that cell is folded, and the mistake is in the one above
+            cell_lines = []
         return [*cell_lines[:1], f"{type(self).__name__}: {self}", *getattr(self, "__notes__", ())]
 
 

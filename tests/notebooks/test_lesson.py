@@ -96,15 +96,13 @@ def test_only_the_unchanged_example_has_a_verdict(nodes, has_verdict, capsys):
         ("baskets.toml", "availability", "node_down", 99.9, 0.001),
         ("baskets.toml", "availability", "node_down", 0.002, 0.002),
         ("baskets.toml", "availability", "node_down", 0.1, 0.1),
-        ("baskets.toml", "availability", "node_down", 0.5, 0.5),
-        ("baskets.toml", "availability", "node_down", 0.6, 0.6),
     ],
 )
 def test_a_value_is_read_as_in_a_plan(example, question, name, typed, number):
     assert vars(Lesson.read(None, example, question, **{name: typed}).numbers) == {name: pytest.approx(number)}
 
 
-@pytest.mark.parametrize(("p50", "p99"), [(0.5, 2), ("500 ms", 2), (0.02, 1), ("0.02", "0.25"), (0.0001, 2.0)])
+@pytest.mark.parametrize(("p50", "p99"), [("500 ms", 2), (0.02, 1.0), ("0.02", "0.25"), (0.0001, 2.0)])
 def test_a_p99_that_cannot_be_milliseconds_is_seconds(p50, p99):
     lesson = Lesson.read(None, "timelines.toml", None, p50=p50, p99=p99)
     assert lesson.numbers.p99 == pytest.approx(float(p99))

@@ -105,7 +105,7 @@ def test_the_availability_lesson_answers_for_a_log_of_outages(tmp_path):
     down = 1 - (1 - 0.001421) * (1 - 0.0001)
     assert f"**{YEAR / 60 * (3 * down**2 - 2 * down**3):.3g} min** per year with 3 replicas" in texts[0]
     assert "from 1 outage of 12 nodes" in texts[0]
-    assert "From your log: node down 0.14%. By default: zone down 0.01%, overdispersion 1." in texts[0]
+    assert "Estimated from your log: node down 0.14%. By default: zone down 0.01%, overdispersion 1 (" in texts[0]
     assert 'p50 = "0.1421%"' in "".join(texts)
 
 

@@ -3,7 +3,6 @@
 import ast
 import json
 from functools import cache
-from pathlib import Path
 from typing import NamedTuple
 
 import notebook_code
@@ -13,8 +12,7 @@ from paths import ROOT
 MAX_SIZE_OF_OPENING = 70
 MAX_SIZE_OF_CELL = 180
 
-NOT_CONVERTED = Path(__file__).with_name("unconverted_notebooks.txt").read_text(encoding="utf-8").split()
-NOTEBOOKS = [path for path in sorted((ROOT / "notebooks").glob("*.ipynb")) if path.stem not in NOT_CONVERTED]
+NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 LESSONS = [path for path in NOTEBOOKS if path.name[0] not in "89"]
 """The notebooks that take a plan."""
 

@@ -333,7 +333,7 @@ OTHER_TABLES = {
     "leader-placement": ["medians"],
     "quorum-systems": ["older zone", "throughput"],
     "cold-cache": ["", "refill", "expiry"],
-    "replicas-and-zones": ["downtimes", "causes", "losses", "factors"],
+    "replicas-and-zones": ["downtimes", "causes", "losses", "factors", "zones"],
     "failover": ["", "steps", "downtime"],
     "data-loss": ["causes"],
     "headroom": ["", "latency", "spike", "utilisation"],

@@ -19,7 +19,7 @@ from ..wording.text import joined, sentence
 from .examples import example_plan
 from .first_cell import read_first_cell
 from .framing import framing_of
-from .framing.base import LessonContext
+from .framing.base import Framing, LessonContext
 from .notices import cluster_text, no_cache_text, overload_text, remedy_text, what_if_text, without_idle_what_if
 from .numbers import Numbers
 from .openings import stated
@@ -197,13 +197,14 @@ class Lesson:
 
         Parameters
         ----------
-        result : VnodeTarget, CacheTarget, the evaluation of `plan`, a forecast, load tests, or a part of `answer`
-            A result for the `numbers` of the lesson.
+        result : Shown
+            A result for the `numbers` of the lesson: a `VnodeTarget`, a `CacheTarget`, a comparison of replicas, the
+            evaluation of `plan`, a forecast, load tests, or a part of `answer`.
         """
         result = stated(result, OpeningContext(self.plan, self.own_plan, self.numbers, self.subject, self.is_example))
         framing = framing_of(result, LessonContext(self.plan, self.answer, self.subject, self.is_example))
         text = joined(framing.before, result.markdown, framing.after)
-        self.show_answer(text, unused=framing.unused, what_if=framing.what_if)
+        self._show_answer(text, framing)
         ax = result.plot()
         if framing.chart_subject:
             ax.set_title(f"{ax.get_title()}, for {framing.chart_subject}")
@@ -242,7 +243,10 @@ class Lesson:
             A clause that says how the text departs from the reader's plan, such as "your plan has no ring". The
             decision for the plan then follows it. It is ignored for an example.
         """
-        notice = self._notice_before(what_if)
+        self._show_answer(text, Framing(unused=tuple(unused), what_if=what_if))
+
+    def _show_answer(self, text: str, framing: Framing) -> None:
+        notice = self._notice_before(framing.what_if)
         if notice and self.is_example and self._own_answer is not None and self._own_answer.decision in text:
             text = f"{text}\n- {sentence(self.reason)} {self._example_notice}"
         elif notice and self.is_example and self._has_log:  # the text is about the log, which is the reader's too
@@ -251,8 +255,8 @@ class Lesson:
             text = f"{notice}\n- For {self.subject}, the answer would be: {text.replace('**', '')}"
         elif notice:
             text = f"{notice} {text.replace('**', '')}"
-        sources = sources_text({name: origin for name, origin in self._origins.items() if name not in unused})
-        if self.is_example and sources and EXAMPLE not in sources:
+        sources = sources_text({name: origin for name, origin in self._origins.items() if name not in framing.unused})
+        if self.is_example and framing.uses_whole_plan and sources and EXAMPLE not in sources:
             sources += " All else is from the example."
         overload = overload_text(self._own_with_numbers, self._own_answer) if self._has_question else ""
         display(Answer(f"{joined(overload, text)}\n- {sources or self._file_text}"))

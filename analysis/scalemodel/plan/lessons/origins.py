@@ -9,7 +9,7 @@ from ..plan import Plan
 from .examples import example_plan
 
 FIRST_CELL = "From the first cell"
-OWN_LOG = "From your log"
+OWN_LOG = "Estimated from your log"
 OWN_PLAN = "From your plan"
 DEFAULT = "By default"
 EXAMPLE = "From the example"

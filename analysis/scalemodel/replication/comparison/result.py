@@ -133,7 +133,7 @@ def _callers_level() -> int:
     """Return how many frames above `query` its caller is, so that ``@name`` finds the caller's variables."""
     frame = sys._getframe(1)
     level = 0
-    while frame.f_back and frame.f_globals["__name__"].startswith("scalemodel."):
+    while frame.f_back and frame.f_globals.get("__name__", "").startswith("scalemodel."):
         frame = frame.f_back
         level += 1
     return level

@@ -50,7 +50,8 @@ def placement_text(row: Row, noun: str = "", *, with_zones: bool) -> str:
     return " ".join(words)
 
 
-def _downtime_text(row: Row) -> str:
+def downtime_text(row: Row) -> str:
+    """Write the downtime of a design in one year."""
     is_tiny = row["downtime_min"] < MIN_DOWNTIME_MINUTES
     return "under 1 s" if is_tiny else format_time(row["downtime_min"] * minutes)
 
@@ -69,7 +70,7 @@ def title(rows: Sequence[Row], targets: DesignTargets) -> str:
         else:
             opening = "Cheapest without stale reads" if row["holds"] else "Every design allows stale reads. Cheapest"
         read_p99, write_p99 = (format_time(row[f"{side}_p99_ms"] * ms) for side in ("read", "write"))
-        figures = f"p99 {read_p99} for reads and {write_p99} for writes, down {_downtime_text(row)} per year"
+        figures = f"p99 {read_p99} for reads and {write_p99} for writes, down {downtime_text(row)} per year"
         return "; ".join(filter(None, [f"{opening}: {name}", figures, _risks_text(row, rows)]))
     reasons = " and ".join(_miss_text(row, key, targets) for key in row["misses"].split(", "))
     return f"No design meets the targets. Closest: {name}, which {reasons}"
@@ -86,7 +87,7 @@ def _risks_text(row: Row, rows: Sequence[Row]) -> str:
 
 def _miss_text(row: Row, key: str, targets: DesignTargets) -> str:
     if key == "availability":
-        return f"is down {_downtime_text(row)} per year (target {format_time(targets.allowed_minutes * minutes)})"
+        return f"is down {downtime_text(row)} per year (target {format_time(targets.allowed_minutes * minutes)})"
     if key == "tolerate":
         return f"stops with {_while_down(targets.tolerate)}"
     if key == "stale_reads":
@@ -111,7 +112,7 @@ def short_table(shown: Sequence[Row], targets: DesignTargets, *, with_zones: boo
     for side, percentile in sorted(latencies):
         columns[f"{side} p{100 * percentile:g} (ms)"] = [_latency_cell(row, side, percentile, lost) for row in shown]
     columns["stale reads"] = [_stale_cell(row) for row in shown]
-    columns["down per year"] = [_downtime_text(row) for row in shown]
+    columns["down per year"] = [downtime_text(row) for row in shown]
     if targets.are_stated:
         columns["missed targets"] = [row["misses"].replace("_", " ") or "none" for row in shown]
     return columns

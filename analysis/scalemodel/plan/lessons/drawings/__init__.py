@@ -3,6 +3,7 @@
 from collections.abc import Callable, Mapping
 
 from ....display import Shown
+from .availability import lost_zone
 from .failover import election, standby
 from .latency import hedged_read, spare_responses
 from .placement import ring
@@ -17,4 +18,5 @@ DRAWINGS: Mapping[str, Callable[[], Shown | None]] = {
     "spare responses": spare_responses,
     "overlap": overlap,
     "majorities": majorities,
+    "lost zone": lost_zone,
 }

@@ -7,16 +7,21 @@ from typing import Any
 
 from ...._base import check as _check
 from ....errors import InputError, missing_file_as_input_error
-from ...parameters import AMOUNTS, PLAN_PARAMETERS, read_parameters, refuse_bare_median
+from ...parameters import AMOUNTS, PLAN_PARAMETERS, read_parameters
 from ...plan import Plan, read_plan
 from ...questions import question_of
+from .bare_numbers import refuse_bare_numbers
 from .base import FirstCell
 from .caches import read_requests
 from .forecasts import read_other_plans
+from .outages import OUTAGE_PARAMETERS, read_outage_log
+from .regions import read_regions_and_targets
 
 READERS: Mapping[Callable[[FirstCell], None], tuple[str, ...]] = {
     read_other_plans: ("others",),
     read_requests: (),
+    read_outage_log: OUTAGE_PARAMETERS,
+    read_regions_and_targets: ("round_trips", "targets"),
 }
 """The reader of each subject, with the parameters that only it can read. Each runs for every lesson."""
 
@@ -30,7 +35,7 @@ def read_first_cell(
     amounts = {**subject_amounts, **AMOUNTS, **option_amounts}
     for name in parameters:
         _check.known(name, amounts, f"parameter {_check.quoted(name)}")
-    refuse_bare_median(parameters.get("p50"))
+    refuse_bare_numbers(parameters)
     typed = read_parameters(parameters, amounts)
     options = {name: value for name, value in typed.items() if name in option_amounts}
     changes = {name: value for name, value in typed.items() if name in PLAN_PARAMETERS and name not in options}

@@ -5,6 +5,7 @@ from .base import Framing, LessonContext
 from .caches import cache_framing
 from .latency import hedge_framing, levels_framing
 from .placement import vnodes_framing
+from .replicas import design_framing, downtime_framing
 lazy from ....placement.vnode_target import VnodeTarget
 lazy from ...cache_target import CacheTarget
 lazy from ...questions.consistency.idle import IdleLevels
@@ -16,9 +17,11 @@ lazy from ...questions.moving_data.throttles import CopyingByThrottle
 lazy from ...questions.quorum_systems.throughput import QuorumThroughput
 lazy from ...questions.recovery.planned_outage import PlannedOutage
 lazy from ...questions.replicas_and_zones.factors import ReplicationFactors
+lazy from ...questions.replicas_and_zones.zones import DowntimeByZones
 lazy from ...questions.tail_latency.idle import IdleHedge
 lazy from ..openings.forecasts import NextOrder
 lazy from ..openings.load_tests import CapacityForPlan, ThroughputOfTest
+lazy from ..openings.replicas import ChosenDesign
 
 
 def framing_of(result: Stated, context: LessonContext) -> Framing:
@@ -51,4 +54,8 @@ def framing_of(result: Stated, context: LessonContext) -> Framing:
             return cache_framing(result, context)
         case ReplicationFactors(has_latency=False):
             return Framing(unused=("p50", "p99"))
+        case DowntimeByZones():
+            return downtime_framing(context)
+        case ChosenDesign():
+            return design_framing(context)
     return Framing()

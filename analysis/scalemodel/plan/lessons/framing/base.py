@@ -20,3 +20,5 @@ class Framing(NamedTuple):
     what_if: str = ""
     unused: tuple[str, ...] = ()
     chart_subject: str = ""
+    uses_whole_plan: bool = True
+    """False if the result rests only on the numbers that the answer and the line of origins name."""

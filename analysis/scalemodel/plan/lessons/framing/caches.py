@@ -13,7 +13,8 @@ def cache_framing(target: CacheTarget, context: LessonContext) -> Framing:
     """Name the source of the hits. A replay knows nothing of the plan's writes and expiries, which can cap them."""
     if target.trace is None:
         return Framing(chart_subject=context.subject)
-    framing = Framing(unused=() if target.trace.sizes is None else ("object_bytes",), chart_subject="the log")
+    unused = () if target.trace.sizes is None else ("object_bytes",)
+    framing = Framing(unused=unused, chart_subject="the log", uses_whole_plan=False)
     if context.is_example or not isinstance(context.answer, CacheSize):
         return framing
     best_ratio = context.answer.hit_ratio_with(target.trace.popularity().n)

@@ -6,7 +6,7 @@ from .base import Framing, LessonContext
 def hedge_framing(context: LessonContext) -> Framing:
     """Add the decision for the reader's plan, which has its load and its failures."""
     if context.is_example:
-        return Framing()
+        return Framing(uses_whole_plan=False)
     return Framing(after=f"For the whole cluster of {context.subject}: {context.answer.decision}.")
 
 

@@ -10,4 +10,4 @@ def vnodes_framing(context: LessonContext) -> Framing:
     design = context.plan.design
     if design.placing.scheme not in RING_SCHEMES:
         return Framing(what_if="the store of your plan has no ring, so it needs no vnodes")
-    return Framing(before="Each region has its own ring." if len(design.regions) > 1 else "")
+    return Framing(before="Each region has its own ring." if len(design.regions) > 1 else "", uses_whole_plan=False)

@@ -5,7 +5,9 @@ from ...evaluation.cluster_evaluation import Evaluation
 from .base import OpeningContext
 from .forecasts import forecast_opening
 from .load_tests import load_test_opening
+from .replicas import ChosenDesign
 from .verdicts import ClusterVerdict, SystemVerdict
+lazy from ....replication.comparison.result import ReplicaComparison
 lazy from ...evaluation.system_evaluation import SystemEvaluation
 lazy from ...questions.forecast import Forecast
 lazy from ...questions.load_tests import LoadTests
@@ -24,4 +26,6 @@ def stated(result: Shown, context: OpeningContext) -> Stated:
             return forecast_opening(result, context)
         case LoadTests():
             return load_test_opening(result, context)
+        case ReplicaComparison():
+            return ChosenDesign(result)
     raise TypeError(f"a lesson cannot open with a {type(result).__name__}")

@@ -1,0 +1,34 @@
+"""What the lessons on availability and on replicas add to their first answers."""
+
+from ....display import format_share
+from ..numbers.replicas import REGION_DOWN
+from .base import Framing, LessonContext
+
+QUORUM_STORES = ("cassandra", "scylladb")
+
+
+def downtime_framing(context: LessonContext) -> Framing:
+    """Add what a log of outages shows, and what its estimates assume."""
+    log = context.numbers.outage_log
+    if log is None:
+        return Framing(unused=("page_reads",))
+    notes = " ".join(log.notes).replace("them in nodes", "them in `fleet`").replace("nodes gives", "`fleet` gives")
+    return Framing(after=f"\n- {log.title}. {notes}", unused=("page_reads",))
+
+
+def design_framing(context: LessonContext) -> Framing:
+    """Name the targets and the rate that the reader did not enter. The designs are Cassandra's, whatever the store."""
+    given = context.numbers
+    sentences = []
+    if given.targets is None:
+        availability = format_share(given.availability, digits=8)
+        sentences.append(f"The targets are to survive a region, and {availability} availability.")
+    if given.round_trips is not None:
+        sentences.append(f"A region is assumed to be down {REGION_DOWN} of the time.")
+    sentences.append("[Compare the levels](#Consistency-levels).")
+    return Framing(
+        before="" if given.store in QUORUM_STORES else "For a store with Cassandra's consistency levels:",
+        after=" ".join(sentences),
+        unused=("store", "replicas"),
+        uses_whole_plan=False,
+    )
