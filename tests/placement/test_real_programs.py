@@ -25,7 +25,7 @@ from scalemodel.placement import (
     restore,
     shard_loads,
 )
-from scalemodel.workload import Empirical
+from scalemodel.workload import Empirical, Zipf
 
 RECORDS = GOLDEN / "partitioners"
 KEYS = json.loads((RECORDS / "keys.json").read_text(encoding="utf-8"))
@@ -215,6 +215,17 @@ def test_a_determined_placement_has_no_range_over_seeds(scheme, nodes, options):
     assert report.to_dict()["seeds"] == 1
     for word in ("random", "seed", "interval", "median", "p95"):
         assert word not in f"{over_seeds} {report}"
+
+
+@pytest.mark.parametrize("scheme", ["kafka", "redis", "haproxy"])
+def test_unknown_keys_give_the_range_of_any_good_hash(scheme):
+    popularity = Zipf(300, 1.0)
+    placement = build(scheme, 8)
+    peaks, expected = (balance_over_seeds(p, popularity, seeds=100) for p in (placement, build("modulo", 8)))
+    assert "interval" in peaks.title
+    assert peaks.peak_to_mean[0] == pytest.approx(balance(placement, popularity).peak_to_mean)
+    quartiles = np.percentile([peaks.peak_to_mean, expected.peak_to_mean], [25, 75], axis=1)
+    assert quartiles[:, 0] == pytest.approx(quartiles[:, 1], rel=0.1)
 
 
 @pytest.mark.parametrize(("scheme", "options"), [("nginx", RING), ("twemproxy", {}), ("modulo", {})])

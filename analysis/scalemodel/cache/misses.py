@@ -82,6 +82,10 @@ class Misses(Popularity):
         """
         return self.law.keys_at(rank)
 
+    @property
+    def _has_keys(self) -> bool:
+        return self.law._has_keys
+
     def sum_of_squares(self) -> float:
         """Return the probability that two misses are for the same object."""
         return float(self.hits.counts @ self._miss_shares**2)
