@@ -146,13 +146,19 @@ def test_streamed_ttls_can_end(log):
 
 
 @pytest.mark.parametrize(
-    ("ttl", "count", "options"), [(TTL, "requests", {}), (0, "auto", {}), (TTL, "auto", {"ttl": 60})]
+    ("ttl", "count", "options"),
+    [(TTL, "requests", {}), (0, "auto", {}), (TTL, "auto", {"ttl": 60}), (86_400, "auto", {})],
 )
 def test_ttls_that_do_not_apply_keep_the_curve(log, ttl, count, options):
     curve = cache.miss_ratio_curve(Trace(log.assign(ttl=ttl), count=count), **options)
     expected = cache.miss_ratio_curve(log, **options)
     pd.testing.assert_frame_equal(curve.to_frame(), expected.to_frame())
     assert (curve.title, curve.compulsory) == (expected.title, expected.compulsory)
+
+
+def test_short_ttls_apply_beside_one_that_outlasts_the_log(log):
+    log["ttl"] = np.where(log.index == 0, 86_400, TTL)
+    assert cache.simulate(log, "lru", SIZE).miss_ratio == pytest.approx(plain_misses(log))
 
 
 def test_logged_ttls_can_still_be_renewed(log):
@@ -204,6 +210,39 @@ def test_status_leaves_the_commands_of_other_protocols_alone(log, operations):
     with pytest.warns(UserWarning, match="'status' is not used.*not a method of HTTP"):
         misses = cache.simulate(log.assign(status=200), "lru", SIZE).miss_ratio
     assert misses == cache.simulate(log, "lru", SIZE).miss_ratio
+
+
+def with_fills(log):
+    """Return the log of a cache without limit: a write follows the 404 of each new key."""
+    is_new = ~log["key"].duplicated()
+    reads = log.assign(write=False, status=np.where(is_new, 404, 200))
+    return pd.concat([reads, log[is_new].assign(write=True, status=200)]).sort_index(kind="stable")
+
+
+@pytest.mark.parametrize("source", ["frame", "csv"])
+@pytest.mark.parametrize(("has_methods", "prefix"), [(False, ""), (True, ""), (True, "/objects/")])
+def test_status_leaves_the_fills_of_a_cache_alone(log, tmp_path, source, has_methods, prefix):
+    frame = with_fills(log.assign(key=prefix + log["key"])).reset_index(drop=True)
+    if has_methods:
+        frame["method"] = np.where(frame.pop("write"), "PUT", "GET")
+    with pytest.warns(UserWarning, match="'status' is not used.*key-value cache"):
+        trace = Trace(frame) if source == "frame" else Trace.read(saved(frame, tmp_path / "log.csv"))
+    assert cache.simulate(trace, "lru", SIZE).miss_ratio == pytest.approx(plain_misses(log))
+
+
+def test_status_leaves_the_puts_of_a_cache_alone_unless_it_is_named(log, tmp_path):
+    log["op"] = np.resize(["get", "get", "put", "get", "delete"], len(log))
+    path = saved(log.assign(status=200), tmp_path / "log.csv")
+    with pytest.warns(UserWarning, match="key-value cache.*select it with --status"):
+        assert cache.simulate(Trace.read(path), "lru", SIZE).miss_ratio == cache.simulate(log, "lru", SIZE).miss_ratio
+    assert Trace.read(path, status="status").origin.is_http
+
+
+def test_status_counts_beside_writes_that_fill_nothing(log):
+    log["status"] = statuses_of(log)
+    is_write = np.random.default_rng(1).random(len(log)) < 0.2
+    assert cache.simulate(log.assign(write=is_write), "lru", SIZE).miss_ratio == pytest.approx(plain_misses(log))
+    assert Trace(log.assign(key="/" + log["key"], method=np.where(is_write, "PUT", "GET"))).origin.is_http
 
 
 def test_status_counts_beside_any_method_of_http():

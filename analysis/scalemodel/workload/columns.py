@@ -29,7 +29,16 @@ from .operations import (
     without_namespaces,
 )
 from .origin import Origin
-from .responses import HAS_STATUS, IS_AMONG_PATHS, are_paths, counted_as, http_operations, kind_of_method
+from .responses import (
+    HAS_STATUS,
+    IS_AMONG_PATHS,
+    are_paths,
+    count_kinds,
+    counted_as,
+    http_operations,
+    is_http_log,
+    kind_of_method,
+)
 from .time_order import OrderingTimes
 
 UNUSED_COLUMN = "the column"
@@ -156,8 +165,19 @@ class Columns(NamedTuple):
 
     def _fills_with_puts(self) -> bool:
         """Return whether PUTs fill the misses, as in the log of a cache whose keys are paths."""
-        if self.operations is None or not (self.operations == SET | SHARED).any():
-            return False
+        return self._has_puts() and self._has_fills()
+
+    def has_storing_writes(self) -> bool:
+        """Return whether a block without statuses has the writes of a key-value cache: its PUTs, or marked fills."""
+        rows = self.counting("auto")
+        if rows.responses is None:
+            return rows.operations is not None and rows._has_fills()
+        return rows._has_puts() and not is_http_log(count_kinds(rows.responses))
+
+    def _has_puts(self) -> bool:
+        return self.operations is not None and bool((self.operations == SET | SHARED).any())
+
+    def _has_fills(self) -> bool:
         ids, _ = pd.factorize(np.asarray(getattr(self.keys, "iloc", self.keys)[:EXAMINED_REQUESTS]))
         return has_fills(ids, self.operations)
 

@@ -59,7 +59,7 @@ UNCACHEABLE = "uncacheable"
 
 HTTP_RULE = "only a GET or a HEAD with a cacheable status can hit"
 
-UNUSED_STATUS = "the column 'status' is not used, because its HTTP statuses"
+UNUSED_STATUS = "the column 'status' is not used as HTTP statuses"
 """The start of the warning about a column that only has the name of statuses."""
 
 _PLAIN_STATUS = re.compile(r"[1-5]\d\d(?:\.0)?")
