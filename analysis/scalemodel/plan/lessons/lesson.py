@@ -202,7 +202,8 @@ class Lesson:
             evaluation of `plan`, a forecast, load tests, or a part of `answer`.
         """
         result = stated(result, OpeningContext(self.plan, self.own_plan, self.numbers, self.subject, self.is_example))
-        framing = framing_of(result, LessonContext(self.plan, self.answer, self.subject, self.is_example))
+        context = LessonContext(self.plan, self.answer, self.subject, self.is_example, self.own_plan, self.numbers)
+        framing = framing_of(result, context)
         text = joined(framing.before, result.markdown, framing.after)
         self._show_answer(text, framing)
         ax = result.plot()

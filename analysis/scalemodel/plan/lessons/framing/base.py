@@ -10,6 +10,8 @@ class LessonContext(NamedTuple):
     answer: Any
     subject: str
     is_example: bool
+    own_plan: Any = None
+    numbers: Any = None
 
 
 class Framing(NamedTuple):
