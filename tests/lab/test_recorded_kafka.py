@@ -61,3 +61,4 @@ def test_a_write_meets_the_pause_of_each_broker_once():
     figures = measured("kafka_pauses")
     for quantity, (value, _) in model.paused_writes(reading).items():
         assert factor(value, figures.loc[quantity, "measured"]) < 1.4
+        assert value == pytest.approx(figures.loc[quantity, "predicted"], rel=0.01)

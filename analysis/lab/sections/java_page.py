@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pandas as pd
 
+from scalemodel.cluster.fetched_writes import PAUSE_OVER_MEDIAN
 from scalemodel.measured.predicted import read_predicted
 from scalemodel.units import ms
 
@@ -61,6 +62,8 @@ messages per second. The last two rows were not used to tune the model.
 `acks=1`, and predicts `acks=all`. A write that meets each broker's pause once takes over 250 ms in 11% of the cases,
 and one that meets the followers' pauses twice in about 18%.
 The machine was busy, so each pause also left a backlog.
+The model takes a response of over {pause_over_median} medians for a pause.
+That threshold was chosen after the run, and the predictions use it.
 
 {pauses}
 
@@ -98,6 +101,7 @@ def sections(results: Path) -> list[str]:
         KAFKA.format(
             release=_release(kafka),
             acks=_acks_table(kafka),
+            pause_over_median=PAUSE_OVER_MEDIAN,
             pauses=_figures_table(kafka[kafka["experiment"] == "kafka_pauses"]),
             partitions=_figures_table(kafka[kafka["experiment"] == "kafka_partitions"]),
             failures=_bytes_table(kafka),
