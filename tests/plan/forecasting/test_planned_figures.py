@@ -68,10 +68,10 @@ def test_the_first_years_growth_moves_the_data_and_continues():
     assert frame["data_p50"][12] / frame["data_p50"][0] == pytest.approx(1.5, rel=1e-3)
 
 
-def budget(figures, *, months_ahead):
+def budget(figures, *, months_ahead, name="customers"):
     """Return a plan whose figures end some months after December 2026."""
     months = pd.period_range(end=MONTHS[0] + months_ahead, periods=len(figures), freq="M")
-    return planned(pd.Series(figures, months, name="customers"))
+    return planned(pd.Series(figures, months, name=name))
 
 
 @pytest.mark.parametrize("months_ahead", [1, 2, 6, 11, 12, 17])
@@ -124,6 +124,72 @@ def test_a_level_that_lasts_three_months_continues(figures, growth):
     assert peaks_of(plan)[3] == pytest.approx(10_000 * figures[-1] / figures[-3] * (1 + growth) ** (1 / 12))
 
 
+def assert_continued(course, rows, months_ahead, name="orders", rel=1e-6):
+    """Give a plan the first rows of a course, and expect all of it from today on."""
+    expected = course[rows - 1 - months_ahead :]
+    plan = budget(100 * course[:rows], months_ahead=months_ahead, name=name)
+    assert peaks_of(plan, len(expected)) == pytest.approx(10_000 * expected / expected[0], rel=rel)
+
+
+ROWS = np.arange(36)
+TREND = 1.3 ** (ROWS / 12)
+
+
+@pytest.mark.parametrize(("rows", "months_ahead"), [(12, 11), (12, 2), (13, 12), (24, 9), (24, 23)])
+@pytest.mark.parametrize("busiest_row", [3, 6, 11])
+def test_a_smooth_season_returns_and_is_no_growth(busiest_row, rows, months_ahead):
+    course = TREND * (1 + 0.25 * np.cos(2 * np.pi * (ROWS - busiest_row) / 12))
+    assert_continued(course, rows, months_ahead, rel=0.05)
+
+
+def test_the_rising_half_of_a_weak_season_is_no_growth():
+    figures = TREND * (1 + 0.08 * np.cos(2 * np.pi * (ROWS - 6) / 12))
+    assert budget(figures[:12], months_ahead=11).workload.growth == pytest.approx(0.3, abs=0.01)
+
+
+@pytest.mark.parametrize("january", [1.0, 0.8])
+def test_figures_can_end_just_after_their_busy_months(january):
+    assert_continued(TREND * np.tile([january, *[1] * 9, 1.3, 1.8], 3), 13, 12, rel=0.03)
+
+
+def test_a_month_after_a_busy_quarter_is_not_low():
+    assert budget([*[100] * 9, 120, 150, 180, 100], months_ahead=12).workload.growth == 0
+
+
+@pytest.mark.parametrize("name", ["customers", "orders"])
+def test_a_large_customer_in_the_last_two_rows_stays(name):
+    assert_continued(TREND * np.where(ROWS < 22, 1, 1.5), 24, 23, name)
+
+
+@pytest.mark.parametrize("rows", [12, 24])
+def test_two_equally_busy_months_of_orders_are_a_season(rows):
+    assert_continued(TREND * np.where(ROWS % 12 < 10, 1, 1.5), rows, rows - 1)
+
+
+def test_a_launch_in_the_last_two_rows_of_a_year_of_customers_stays():
+    assert peaks_of(budget([*[100] * 10, 150, 152], months_ahead=11), 24)[12:].min() >= 15_200
+
+
+def test_the_months_before_an_early_launch_do_not_return():
+    assert_continued(np.where(ROWS < 2, 1, 1.6), 12, 6)
+
+
+def test_a_lost_customer_is_no_season():
+    assert_continued(TREND * np.where(ROWS < 5, 1, 0.7), 12, 11)
+
+
+@pytest.mark.parametrize("name", ["customers", "orders"])
+@pytest.mark.parametrize("months_ahead", [6, 11, 12])
+def test_the_data_grows_with_a_launch_ahead(months_ahead, name):
+    plan = budget([*[100] * 7, *[150] * 6], months_ahead=months_ahead, name=name).replace(data="100 GB")
+    data = plan.forecast(13).to_frame()["data_p50"]
+    assert data[12] / data[0] == pytest.approx(1.5, rel=1e-3)
+
+
+def test_a_busy_last_quarter_of_orders_is_no_growth():
+    assert budget([*[100] * 9, 120, 150, 180], months_ahead=2, name="orders").workload.growth == 0
+
+
 @pytest.mark.parametrize(("name", "is_guessed"), [("orders", True), ("orders per month", False), ("customers", False)])
 def test_the_summary_says_how_a_column_was_read_if_that_is_a_guess(name, is_guessed):
     text = " ".join(str(planned(FINANCE.rename(name)).forecast()).split())
@@ -148,6 +214,9 @@ def test_the_summary_says_how_a_column_was_read_if_that_is_a_guess(name, is_gues
         FINANCE.set_axis(pd.MultiIndex.from_arrays([MONTHS.year, MONTHS.month], names=["year", "month"])),
         (100 * FINANCE).rename("high growth"),
         (2 * FINANCE).rename("customer growth"),
+        (FINANCE / 40).rename("high growth"),
+        (FINANCE / 40).rename("Base case growth")[::-1],
+        pd.concat([pd.Series([100], [MONTHS[0] - 1]), 2.1 * FINANCE]).rename("load_pct"),
         FINANCE.rename("monthly active users"),
         (2 * FINANCE).rename("load (%)"),
         FINANCE.to_timestamp().rename_axis("month").reset_index(),
@@ -189,6 +258,7 @@ def test_a_file_is_found_beside_its_plan_and_kept(growth, tmp_path):
         (pd.Series(8.0, MONTHS, name="Percent"), "percentage"),
         (pd.Series(8.0, MONTHS, name="customer growth"), "percentage"),
         (pd.Series(8.0, MONTHS, name="CustomerGrowthRate"), "percentage"),
+        (pd.Series([3, 3, 4, 3, 5, 5, 4, 5, 6, 6, 5, 6, 7], MONTHS, name="customer growth"), "percentage"),
         (pd.Series([50, 60, 70], pd.period_range("2026Q4", periods=3, freq="Q")), "one row per month"),
         (pd.Series(range(1, 61), pd.date_range("2026-12-01", periods=60)), "several figures"),
         (pd.DataFrame({"staff": 20, "customers": FINANCE}), "workload.growth.column"),
@@ -243,6 +313,15 @@ def test_other_figures_replace_the_season_and_say_so(busy_july):
     assert peaks_of(with_orders) == pytest.approx(today * PEAKS / 10_000)
     assert says(str(with_orders.forecast()), snapshot("replace the season of the history"))
     assert peaks_of(with_orders.replace(growth=0.3)) == pytest.approx(peaks_of(plan.replace(growth=0.3)))
+
+
+def test_users_with_their_own_season_do_not_get_it_twice(busy_july):
+    _, plan = busy_july
+    users = pd.Series(1 + 0.2 * np.cos(2 * np.pi * (MONTHS.month - 7) / 12), MONTHS, name="monthly active users")
+    forecast = plan.replace(growth=users).forecast(13)
+    assert forecast.paths[0] / forecast.paths[0, 0] == pytest.approx((users / users.iloc[0]).to_numpy())
+    assert says(str(forecast), snapshot("replace the season of the history"))
+    assert not says(str(forecast), snapshot("name their column"))
 
 
 def test_sensitivity_varies_the_growth_and_keeps_the_shape():

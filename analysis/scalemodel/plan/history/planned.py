@@ -14,7 +14,7 @@ from ..._tables.column_units import rate_in_cell, unit_in_name, words_of
 from ...errors import InputError
 from ...units import days
 from .history import HistorySource, choose_series, month_lengths
-from .later_years import unusual_offsets, yearly_growth
+from .later_years import later_years
 from .months import date_of, month_name, month_of
 from .readers import series_in
 from .reading import IN_MEMORY
@@ -26,6 +26,7 @@ MAX_YEARLY_FACTOR = 1000
 """The limit of a stated growth applies to the figures too."""
 
 CHANGE_WORDS = frozenset({"growth", "change", "increase", "mom", "yoy"})
+MIN_RISING_SHARE = 0.75
 PERCENT = re.compile(r"%|percent|\bpct\b")
 
 
@@ -46,9 +47,11 @@ class PlannedLoad(NamedTuple):
     is_assumed : bool
         Whether nothing says if they are totals of a month.
     is_level : bool
-        Whether they count customers or the like. Such a count lacks the season of the load.
+        Whether they count customers or the like. Such a count usually lacks the season of the load.
     unusual : tuple of float
         The figure of each of the last 12 rows as a multiple of its usual level. Empty if all are usual.
+    has_season : bool
+        Whether the figures rise and fall over several months.
     """
 
     first: int
@@ -59,6 +62,7 @@ class PlannedLoad(NamedTuple):
     is_assumed: bool = False
     is_level: bool = False
     unusual: tuple[float, ...] = ()
+    has_season: bool = False
 
     @property
     def last(self) -> int:
@@ -128,16 +132,18 @@ def read_planned(source: HistorySource, first: int) -> PlannedLoad:
     if is_assumed:
         text += f' If each figure is the total of its month, set {KEY}.per = "1 month".'
     logs = np.log([*_earlier_levels(columns, first), *levels])
-    offsets = unusual_offsets(logs)[-12:]
+    is_level = all(column.is_level for column in columns)
+    later = later_years(logs, len(levels) - 1, is_level=is_level)
     planned = PlannedLoad(
         first=first,
         levels=tuple(levels.tolist()),
-        growth=yearly_growth(logs, len(levels) - 1),
+        growth=later.growth,
         source=name,
         text=text,
         is_assumed=is_assumed,
-        is_level=all(column.is_level for column in columns),
-        unusual=tuple(np.exp(offsets).tolist()) if offsets.any() else (),
+        is_level=is_level,
+        unusual=tuple(np.exp(later.offsets).tolist()) if later.offsets.any() else (),
+        has_season=later.has_season,
     )
     if max(levels.max(), 1 + planned.growth) > MAX_YEARLY_FACTOR:
         raise InputError(
@@ -178,6 +184,7 @@ def _column(series: Series, per: float | None) -> _Column:
     is_level = per is None and bool(re.search(r"\b(?:users|customers|subscribers|accounts)\b", words))
     is_total = not is_level and (27 * days < period < 32 * days if period else series.is_sum or words == "requests")
     rates = values * (1.0 if samples.unit else name_unit.multiple) / (month_lengths(times) if is_total else 1.0)
+    is_change = _is_change(words, values[np.argsort(times)])
     return _Column(
         name=series.names[0],
         months=tuple(month_of(date_of(day)) for day in times // days),
@@ -185,12 +192,14 @@ def _column(series: Series, per: float | None) -> _Column:
         is_level=is_level,
         is_total=is_total,
         is_assumed=not (is_level or is_total or period),
-        is_percentage=_is_change(words, values) or bool(PERCENT.search(f"{samples.unit} {series.unit_name} {words}")),
+        is_percentage=is_change or bool(PERCENT.search(f"{samples.unit} {series.unit_name} {words}")),
     )
 
 
 def _is_change(words: str, values: Floats) -> bool:
     """Return whether a column has rates of growth: by its name, and by how small its values are.
+
+    Small values that rise in most months are a scenario in thousands or millions.
 
     Examples
     --------
@@ -203,7 +212,8 @@ def _is_change(words: str, values: Floats) -> bool:
     if (np.abs(values) < 1).all():
         return not names or bool(names & CHANGE_WORDS)
     ends_in_change = not CHANGE_WORDS.isdisjoint(words.removesuffix(" rate").split()[-1:])
-    return (bool(names) and names <= CHANGE_WORDS) or bool(ends_in_change and (values < 100).all())
+    keeps_rising = np.count_nonzero(np.diff(values) > 0) >= MIN_RISING_SHARE * max(len(values) - 1, 1)
+    return (bool(names) and names <= CHANGE_WORDS) or bool(ends_in_change and (values < 100).all() and not keeps_rising)
 
 
 def _levels(columns: tuple[_Column, ...], first: int) -> Floats:
@@ -229,7 +239,8 @@ def _figures(column: _Column, months: range) -> list[float]:
             f"the column {name} has no figure for {month_name(months[0])}, whose row stands for today's load: give one "
             "row per month from then on, or set workload.as_of to a day in a month that the file has"
         )
-    is_index = figures[months[0]] == 100 or (figures[months[0]] == 1 and set(figures.values()) != {1})
+    today = figures[months[0]]
+    is_index = 100 in (today, column.values[0]) or (today == 1 and set(figures.values()) != {1})
     if column.is_percentage and not is_index:
         raise InputError(f"the column {name} is a percentage: give the figure of each month, such as its customers")
     for month in months:
