@@ -315,9 +315,12 @@ def test_other_figures_replace_the_season_and_say_so(busy_july):
     assert peaks_of(with_orders.replace(growth=0.3)) == pytest.approx(peaks_of(plan.replace(growth=0.3)))
 
 
-def test_users_with_their_own_season_do_not_get_it_twice(busy_july):
+@pytest.mark.parametrize(
+    "figures", [1 + 0.2 * np.cos(2 * np.pi * (MONTHS.month - 7) / 12), np.where(MONTHS.month.isin([7, 8]), 1.5, 1)]
+)
+def test_users_with_their_own_season_do_not_get_it_twice(busy_july, figures):
     _, plan = busy_july
-    users = pd.Series(1 + 0.2 * np.cos(2 * np.pi * (MONTHS.month - 7) / 12), MONTHS, name="monthly active users")
+    users = pd.Series(figures, MONTHS, name="monthly active users")
     forecast = plan.replace(growth=users).forecast(13)
     assert forecast.paths[0] / forecast.paths[0, 0] == pytest.approx((users / users.iloc[0]).to_numpy())
     assert says(str(forecast), snapshot("replace the season of the history"))

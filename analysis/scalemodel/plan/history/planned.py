@@ -18,6 +18,7 @@ from .later_years import later_years
 from .months import date_of, month_name, month_of
 from .readers import series_in
 from .reading import IN_MEMORY
+from .season import Season
 from .series import Series
 
 KEY = "workload.growth"
@@ -86,6 +87,12 @@ class PlannedLoad(NamedTuple):
         factors = (*[1.0] * 12, *self.unusual)[-12:]
         usual_level = self.levels[-1] / factors[-1] * (1 + self.growth) ** (months_after / 12)
         return float(usual_level * factors[(months_after - 1) % 12])
+
+    def contains(self, season: Season) -> bool:
+        """Return whether the figures have the season of the load. Customers do only if they show one."""
+        months_before_last = (self.last - int(np.argmax(season.means))) % 12
+        is_high_in_busiest_month = (*[1.0] * 12, *self.unusual)[-1 - months_before_last] > 1
+        return not self.is_level or self.has_season or is_high_in_busiest_month
 
     @property
     def last_month_text(self) -> str:
