@@ -17,6 +17,7 @@ from shared_plans import evaluation_of
 from wording import says, starts_with
 
 from scalemodel.cli import main
+from scalemodel.placement import build
 
 EXAMPLE = TEST_PLANS / "sessions.toml"
 
@@ -183,6 +184,23 @@ def test_balance_prints_a_table(keys, scheme):
     assert result.exit_code == 0
     assert "300 keys, 1,000 requests" in result.output
     assert all(basis in result.output for basis in ("key space", "keys", "requests"))
+
+
+@pytest.mark.parametrize("scheme", ["spark", "postgresql"])
+@pytest.mark.parametrize(
+    ("suffix", "pattern", "key_type"),
+    [("txt", "{}", int), ("csv", "{}", int), ("txt", "{:05}", str), ("txt", "id{}", str), ("parquet", "{}", str)],
+)
+def test_whole_numbers_in_a_text_file_are_bigints(tmp_path, scheme, suffix, pattern, key_type):
+    log = pd.DataFrame({"key": [pattern.format(number) for number in range(-3, 60)] * 2})
+    path = tmp_path / f"keys.{suffix}"
+    if suffix == "parquet":
+        log.to_parquet(path)
+    else:
+        log.to_csv(path, index=False, header=suffix == "csv")
+    result = run("balance", "--nodes", 12, "--keys", path, "--scheme", scheme, "--json")
+    counts = np.bincount(build(scheme, 12).lookup(log["key"].astype(key_type)), minlength=12)
+    assert json.loads(result.output)["balance"][-1]["cv"] == pytest.approx(counts.std() / counts.mean())
 
 
 @pytest.mark.parametrize("option", ["variant=siphash", "scheme=siphash"])
