@@ -97,7 +97,8 @@ def read_columns(source: Any, dates: str | None, known_nodes: Collection[str]) -
         convert = time_reader(table, names[role]) if table.examples(names[role]) else to_seconds
         return pd.Series(convert(values), cells.index)
 
-    starts, ends = seconds("start"), seconds("end")
+    starts = seconds("start")
+    ends = seconds("end")
     lacks_days = _has_times_of_day(table, start_name)
     joined_days = np.empty(0)
     if lacks_days and "start day" in names:

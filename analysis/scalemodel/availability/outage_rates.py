@@ -46,7 +46,8 @@ def logged_rates(states: DownStates, fleet: Fleet, lengths: Floats, period: floa
     for level, domains in _levels(fleet):
         replays, sizes = [], []
         for domain in domains:
-            parts, zones = states.joined(domain), np.concatenate(domain)
+            parts = states.joined(domain)
+            zones = np.concatenate(domain)
             if counts := _matched_replicas(parts):
                 lost = [parts.mostly_down(count) for count in counts]
                 unshared[:, zones] = np.minimum(unshared[:, zones], 1 - lost[0][:, None])
@@ -120,7 +121,8 @@ def _own_downtime(states: DownStates, unshared: Floats, period: float) -> tuple[
 
 def _overdispersion(states: DownStates, unshared: Floats, lengths: Floats) -> tuple[float, float]:
     """Return the overdispersion, and the weight of the default in it."""
-    down, sizes = states.down, states.sizes
+    down = states.down
+    sizes = states.sizes
     down_nodes, all_nodes, down_pairs, all_pairs = (
         _mean_total(states, unshared, counts) for counts in (down, sizes, down * (down - 1), sizes * (sizes - 1))
     )
