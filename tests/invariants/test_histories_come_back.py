@@ -78,6 +78,14 @@ def test_a_rise_that_goes_on_or_has_only_paused_keeps_its_orders(seed, flat_days
     assert np.quantile(next_years_peaks(plan)[:, -1], 0.8) > 2 * PEAK
 
 
+def test_a_launch_is_no_rise_that_has_ended():
+    days = np.arange(-500, 0)
+    load = daily(PEAK * 1.2 ** (days / 365) * np.where(days < -160, 1 / 3, 1), np.random.default_rng(0))
+    trend = plan_of(history=load)._timeline.load
+    assert trend.levels.flat_since is None
+    assert trend.growth == pytest.approx(0.2, abs=0.06)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_a_rise_that_pauses_in_each_year_goes_on(seed):

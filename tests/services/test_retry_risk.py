@@ -4,6 +4,7 @@ import pytest
 
 from scalemodel.plan import Plan
 from scalemodel.services import after_outage
+from scalemodel.services.retry_limits import max_open_calls
 
 RISK = "Risk: after an outage, retries keep db overloaded. To recover, "
 
@@ -79,3 +80,8 @@ def test_threads_at_the_front_bound_a_storm_two_calls_below():
 @pytest.mark.parametrize(("web", "api"), [({}, {}), ({"threads": 16}, {"timeout": "2 s"}), ({"threads": 500}, {})])
 def test_a_storm_fails_without_few_threads_or_behind_a_timeout(web, api):
     assert three_tiers(web, api).evaluate()._decision.failure.target.metric.name == "retry_load"
+
+
+def test_parallel_calls_multiply_what_the_threads_at_the_front_hold_open():
+    system = three_tiers({"threads": 16}, {"calls": [{"to": "db", "times": 4}]}).system
+    assert max_open_calls(system, {"web": 6, "api": 6, "db": 3}, "db") == 6 * 16 * 4

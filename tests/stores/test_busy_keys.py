@@ -57,12 +57,13 @@ def test_the_advised_design_has_room_for_the_key():
     ("plan", "changes"),
     [
         ({}, {"hot_keys": {"op-0": "1%"}}),
+        ({"partitions": 12}, {"hot_keys": {"op-0": "5%"}}),
         ({}, {"trace": trace(np.ones(400))}),
         ({"system": "cassandra"}, {"hot_keys": HOT_KEY}),
         ({"retention": None, "data": "8 TB"}, {"hot_keys": HOT_KEY}),
         ({"nodes": 3}, {"hot_keys": HOT_KEY}),
     ],
-    ids=["quiet key", "even keys", "hot row", "stated data", "every broker has all"],
+    ids=["quiet key", "below a large partition", "even keys", "hot row", "stated data", "every broker has all"],
 )
 def test_other_keys_add_no_data(plan, changes):
     assert fill(meters(**plan, **changes)) == pytest.approx(fill(meters(**plan)))

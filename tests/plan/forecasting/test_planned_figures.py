@@ -16,6 +16,7 @@ from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.search.sensitivity.sensitivity_inputs import load_inputs
+from scalemodel.units import days
 
 CUSTOMERS = [50, 51, 53, 90, 70, 71, 72, 73, 74, 76, 110, 79, 75]
 MONTHS = pd.period_range("2026-12", periods=13, freq="M")
@@ -304,6 +305,13 @@ def test_counts_of_customers_keep_the_season_of_a_history(busy_july):
         )
         assert peaks == pytest.approx(stated_peaks, rel=0.005)
         assert peaks[7] > 1.4 * 1.3 ** (7 / 12) * peaks[0]
+
+
+def test_a_sale_beside_planned_customers_meets_the_season(busy_july):
+    plan, _ = busy_july
+    level, stated = (plan.replace(growth=growth)._timeline for growth in (pd.Series(100, MONTHS, name="customers"), 0))
+    assert level.season_at(200 * days) == pytest.approx(stated.season_at(200 * days))
+    assert level.season_at(200 * days) > 1.4
 
 
 def test_other_figures_replace_the_season_and_say_so(busy_july):
