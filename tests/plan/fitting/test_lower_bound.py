@@ -2,7 +2,9 @@
 
 import numpy as np
 import pytest
+from click.testing import CliRunner
 
+from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.measured import Measurement
 from scalemodel.plan import Plan, export, fit_plan, read_plan
@@ -160,3 +162,22 @@ def test_a_load_beyond_the_bound_is_not_confirmed_unless_another_target_is_misse
     assert not evaluation
     assert "overloaded" not in str(evaluation)
     assert ("NOT CONFIRMED" in str(evaluation)) == (disk == "1 TB")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("disk", ["1 TB", "10 GB"])
+@pytest.mark.parametrize("command", ["check", "forecast", "compare --vary nodes=3,4", "compare --vary rate=1000,2000"])
+def test_no_command_calls_a_load_beyond_the_bound_a_failure(tmp_path, command, disk):
+    path = Plan.of(
+        workload={"rate": 1000, "peak": 1, "growth": "20%", "data": "50 GB"},
+        cluster={"nodes": 3, "capacity": 410, "capacity_is_lower_bound": True, "disk": disk},
+        latency={"read": "2 ms"},
+        targets={"read_p99": "50 ms", "utilisation": "70%"},
+    ).to_toml(tmp_path / "plan.toml")
+    name, *options = command.split()
+    result = CliRunner().invoke(main, [name, str(path), *options], catch_exceptions=False)
+    text = " ".join(result.output.split())
+    is_full = disk == "10 GB"
+    assert result.exit_code == (name == "check")
+    assert ("not confirmed" in text.lower()) != is_full
+    assert any(words in text for words in ("FAIL", "1 failed", "fail ✗", "misses its", "overloaded")) == is_full

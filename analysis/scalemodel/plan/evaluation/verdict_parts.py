@@ -21,7 +21,7 @@ TARGET_NAMES = {"disk": "storage", "tolerate": "fault tolerance"}
 
 def title_colour(decision: Decision[Any]) -> str:
     """Return the colour of the title, which shows whether the plan meets its targets."""
-    if decision.unconfirmed:
+    if decision.unconfirmed or decision.is_only_beyond_bound:
         return UNCONFIRMED_COLOUR
     return COLOURS[MET_MARK if decision.holds else MISSED_MARK]
 

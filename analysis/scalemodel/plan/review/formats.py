@@ -32,8 +32,8 @@ def summary(reviews: Sequence[Review]) -> str:
     """Count the plans: "1 failed, 5 passed"."""
     counts = {
         "unreadable": sum(bool(review.error) for review in reviews),
-        "failed": sum(review.failed and not review.error for review in reviews),
-        "not confirmed": sum(bool(review.unconfirmed) for review in reviews),
+        "failed": sum(review.failed and not (review.error or review.is_untested) for review in reviews),
+        "not confirmed": sum(bool(review.unconfirmed) or review.is_untested for review in reviews),
         "passed": sum(review.passed and not review.deleted for review in reviews),
         "deleted": sum(review.deleted for review in reviews),
     }
@@ -52,6 +52,8 @@ def _outcome(review: Review) -> str:
         return "DELETED"
     if review.unconfirmed:
         return f"NOT CONFIRMED ({state_clause(review.unconfirmed)})"
+    if review.is_untested:
+        return "NOT CONFIRMED (test with more load)"
     if review.passed:
         return "PASS"
     return "FAIL (an estimate)" if not review.problems and verdict_remarks(review.estimates) else "FAIL"

@@ -41,6 +41,7 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
         notes=[*scaling_notes(plan, policy.overrides), *date_notes(version)],
         caveats=[note for note in (*caveats.on_input, *caveats.risks) if note.text not in drift],
         estimates=decision.estimates,
+        is_beyond_bound=decision.is_only_beyond_bound,
         assumptions=with_volume_speeds(caveats.verdict_notes, version),
     )
     if isinstance(plan, Plan) and not decision.missed:  # which of two passing figures is judged decides nothing

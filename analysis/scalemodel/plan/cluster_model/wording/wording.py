@@ -20,7 +20,17 @@ from ....workload import Workload
 from ...wording.text import digits_near, fails, joined, listed, period, sentence, share_text
 from ..checks.measurements import TOLERATE_TARGET
 from ..checks.situations import ClusterSituation, cannot_lose
-from ..checks.targets import MEASURES, MIN_SHOWN_SHARE, OVERLOADED, Measure, Targets, breach, busiest_term, measure_of
+from ..checks.targets import (
+    MEASURES,
+    MIN_SHOWN_SHARE,
+    OVERLOADED,
+    UNTESTED,
+    Measure,
+    Targets,
+    breach,
+    busiest_term,
+    measure_of,
+)
 from ..design.clients import MAX_RECOVERY_TIME
 from ..design.connections import CONNECTIONS, POOL
 from ..design.design import Design
@@ -115,7 +125,7 @@ class ClusterWording:
             without_quorum = self.cluster.state(check.situation).without_quorum
             if without_quorum > 1 - measure.percentile[1]:
                 return "no quorum"
-            return "untested" if self._is_beyond_bound(check.situation) else OVERLOADED
+            return UNTESTED if self._is_beyond_bound(check.situation) else OVERLOADED
         if measure.unit == "share" and not measure.at_least and MIN_SHOWN_SHARE <= (check.value or 0.0) < math.inf:
             return share_text(check.value or 0.0, check.target.limit)
         return measure.text(check.value, digits_near(check.used))

@@ -52,6 +52,7 @@ MAX_SIZED_HEADROOM = 3.0
 """Headroom above which an option at its fewest nodes is said to be larger than it needs to be."""
 
 UNCONFIRMED_PASS = "would pass, but is not confirmed"
+BEYOND_BOUND = "is not confirmed: the lower bound of the capacity is too low for its load"
 
 
 def costs_the_same(option: EvaluatedOption, other: EvaluatedOption) -> bool:
@@ -130,6 +131,8 @@ def case_text(option: EvaluatedOption) -> str:
     text = joined(f'"{option.name}"', need, cost_text, period and f"for {period}")
     if period and not option.is_sized and (basis := decision.sizing_basis(decision.horizon)):
         text += f", {basis}"
+    if decision.is_only_beyond_bound:
+        return f"{text}. It {BEYOND_BOUND}."
     if not option.holds:
         failure = f"It fails{'' if option.is_sized else ' as it is'}: {failure_clause(option)}."
         return joined(f"{text}.", failure, _way_to_raise(option))
@@ -183,6 +186,8 @@ def _replicas_text(design: Design) -> str:
 
 def failure_text(option: EvaluatedOption) -> str:
     """Say why an option misses its targets."""
+    if option.decision.is_only_beyond_bound:
+        return f'"{option.name}" {BEYOND_BOUND}.'
     cause = option.evaluation._finding
     if option.decision.is_only_overdue:
         return joined(f'"{option.name}" misses its lead time. {cause}', option.note)
@@ -194,7 +199,7 @@ def failure_text(option: EvaluatedOption) -> str:
 
 def short_failure_text(option: EvaluatedOption) -> str:
     """Name the missed target of an option in one sentence."""
-    if option.failure is None and not option.decision.is_only_overdue:
+    if option.decision.is_only_beyond_bound or (option.failure is None and not option.decision.is_only_overdue):
         return failure_text(option)
     return joined(f'"{option.name}" fails: {failure_clause(option)}.', _way_to_raise(option))
 

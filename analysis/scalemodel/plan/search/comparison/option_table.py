@@ -199,6 +199,8 @@ def legend_of(options: Sequence[EvaluatedOption]) -> str:
     sentences.append(_lost_writes_legend(options))
     if any(option.decision.unconfirmed for option in options):
         sentences.append(f"{UNCONFIRMED_MARK} marks a pass that is not confirmed: an assumed default can reverse it.")
+    if any(option.decision.is_only_beyond_bound for option in options):
+        sentences.append(f"{UNCONFIRMED_MARK} marks a load that the lower bound of the capacity does not confirm.")
     return joined(*sentences)
 
 
