@@ -14,9 +14,12 @@ from wording import says
 
 from scalemodel.cli import main
 from scalemodel.display import format_count
+from scalemodel.measured import Measurement
+from scalemodel.measured.load import MeasuredLoad
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.exports.load_test import LoadTest
 from scalemodel.plan.lessons.notices import overload_text
+from scalemodel.plan.questions.load_tests.measured_plan import MeasuredPlan, fitted_node
 from scalemodel.plan.questions.load_tests.tested_nodes import NodesUnderTest
 
 LOG = ROOT / "data" / "step_test.csv.gz"
@@ -333,3 +336,28 @@ def test_a_lesson_calls_a_plan_overloaded_only_after_a_saturated_test(tmp_path, 
     plan = three_nodes(rate=25_000, cluster={"capacity": 50_000})
     text = overload_text(plan, answer_to(plan, tmp_path, None if is_saturated else unsaturated_test()))
     assert ("overloaded" in text, "cluster.capacity = " in text) == (is_saturated, is_saturated)
+
+
+def measurements_of(plan, log):
+    measured = Measurement(log["latency_ms"] / 1000, log["time"], concurrency=log["concurrency"])
+    return MeasuredPlan(plan, fitted_node(plan, MeasuredLoad(measured), 3))
+
+
+@pytest.mark.parametrize(("observed_cpu", "uses_test"), [(0.2, True), (0.85, False)])
+def test_a_test_sets_the_capacity_only_if_it_is_slower_than_the_observed_cpu(observed_cpu, uses_test):
+    plan = three_nodes(observed={"rate": 7500, "nodes": 3, "cpu": observed_cpu})
+    assert measurements_of(plan, step_test(15_000)).uses_tested_capacity == uses_test
+
+
+def test_a_lower_bound_never_replaces_an_observed_cpu():
+    plan = three_nodes(observed={"rate": 7500, "nodes": 3, "cpu": 0.2})
+    assert not measurements_of(plan, unsaturated_test()).uses_tested_capacity
+
+
+def test_an_unlabelled_test_of_kafka_counts_the_messages_produced():
+    plans = (
+        Plan.of(system="kafka", workload={"rate": 1000, "groups": groups}, cluster={"nodes": 3, "capacity": 9000})
+        for groups in (1, 3)
+    )
+    operations = [measurements_of(plan, step_test(5000)).node.operations for plan in plans]
+    assert operations == pytest.approx([3 + 1, 3 + 3], rel=0.01)
