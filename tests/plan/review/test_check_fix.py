@@ -294,3 +294,19 @@ stores.db = { nodes = 1, capacity = 30_000, latency = "1 ms", max_connections = 
     propose(base, {"pool = 12": "pool = 30"})
     status, said = reviewed()
     assert (status, "A change that passes: pools of" in said, "least" in said) == (1, True, False), said
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("key", ["rf", "replicas"])
+def test_a_second_region_does_not_double_the_observed_replicas(tmp_path, monkeypatch, key):
+    base = f"""system = "cassandra"
+workload = {{ rate = 3000, peak = 1 }}
+cluster = {{ nodes = 6, zones = 3, capacity = 20000, disk = "2 TB" }}
+placement = {{ rf = 3 }}
+observed = {{ rate = 3000, nodes = 6, {key} = 3, disk = "490 GiB" }}
+"""
+    start_repository(tmp_path, monkeypatch, base)
+    PLAN.write_text(base.replace("zones = 3", 'zones = 3, regions = ["us-east-1", "eu-west-1"]'), "utf-8")
+    assert FITS in " ".join(review("--allow-weaker-targets")["problems"])
+    assert check("--base", "main", "--allow-weaker-targets", "--fix").exit_code == 0
+    assert read_plan(PLAN).evaluate().model.largest_node == pytest.approx(980 * 2**30, rel=0.001)
