@@ -180,3 +180,24 @@ def test_an_observation_from_before_the_second_region_has_the_replicas_of_one(co
     assert plan.design.node.calibration.design.replicas == 3
     if "cluster" in context:
         assert fullest(plan) == pytest.approx(490, rel=0.001)
+
+
+def observed_plan(**cluster):
+    return Plan.of(
+        system="cassandra",
+        workload={"rate": 3000},
+        cluster={"nodes": 6, "zones": 3, "capacity": 20_000, "disk": "2 TB", **cluster},
+        placement={"rf": 3},
+        observed={"rate": 3000, "nodes": 6, "rf": 3, "disk": "490 GiB"},
+    )
+
+
+def test_a_change_of_the_regions_never_reaches_the_observation(tmp_path):
+    spread = observed_plan().replace(**{"cluster.regions": REGIONS, "rf": 3})
+    plans = spread, spread.replace(rate=100), read_plan(spread.to_toml(tmp_path / "spread.toml"))
+    assert list(map(fullest, plans)) == pytest.approx([980] * 3, rel=0.001)
+
+
+def test_an_observed_rf_can_be_replaced():
+    plan = observed_plan(regions=REGIONS).replace(**{"observed.rf": 2})
+    assert fullest(plan) == pytest.approx(490 * 3 / 2, rel=0.001)
