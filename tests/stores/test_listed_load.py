@@ -3,7 +3,7 @@
 import pytest
 
 from scalemodel import Plan, read_plan
-from scalemodel.errors import InputError
+from scalemodel.plan import SystemPlan
 from scalemodel.plan.cluster_model.state.resources import stored_bytes
 from scalemodel.plan.cluster_model.state.state import Model
 
@@ -86,8 +86,43 @@ def test_a_size_that_a_user_sets_overrides_the_load(tmp_path):
     assert fullest(purged.replace(data=None)) == pytest.approx(88)
     assert fullest(plan.replace(**{"workload.objects": 10**6})) == pytest.approx(88)
     assert list(plan.compare(data=["20 GiB", "90 GiB"]).to_frame()["holds"])[-2:] == [True, False]
-    with pytest.raises(InputError, match="a listed Load outranks a smaller size in a file"):
+
+
+def test_a_saved_purge_warns_that_the_file_has_the_listed_size(tmp_path):
+    plan = plan_of(status(tmp_path, [88] * 3, "100.0%"), "30 GiB", disk="100 GB")
+    with pytest.warns(UserWarning, match="a listed Load outranks a smaller size in a file"):
+        saved = read_plan(plan.replace(data="20 GiB").to_toml(tmp_path / "purged.toml"))
+    assert (saved.value("workload.data"), fullest(saved)) == pytest.approx((20 * GIB, 88))
+    assert fullest(read_plan(plan.replace(data="90 GiB").to_toml(tmp_path / "grown.toml"))) == pytest.approx(90)
+
+
+def test_a_stated_size_that_equals_the_load_is_no_assumption(tmp_path):
+    assert not any("listed Load" in note for note in plan_of(status(tmp_path, [400] * 6), "800 GiB").notes)
+
+
+def test_a_size_that_a_user_sets_overrides_the_load_of_a_store_in_a_system(tmp_path):
+    store = {"system": "cassandra", "from": str(status(tmp_path, [88] * 3, "100.0%")), "capacity": 9000}
+    plan = SystemPlan.of(
+        {
+            "requests": {"get": {"rate": 300, "service": "web"}},
+            "services": {"web": {"nodes": 3, "capacity": 9000, "latency": "2 ms", "calls": ["db"]}},
+            "stores": {"db": store | {"data": "30 GiB", "disk": "100 GB"}},
+        }
+    )
+    purged = plan.replace(**{"db.data": "20 GiB"})
+    plans = plan, purged, purged.replace(**{"web.nodes": 6}), plan.replace(**{"db.objects": 10**6})
+    assert [fullest(one.system.parts["db"].rules) for one in plans] == pytest.approx([88, 20, 20, 88], rel=0.001)
+    assert (len(size_notes(plan)), size_notes(purged)) == (1, [])
+    with pytest.warns(UserWarning, match="a listed Load outranks"):
         purged.to_toml(tmp_path / "purged.toml")
+
+
+def test_each_region_holds_its_own_load(tmp_path):
+    source = status(tmp_path, [600] * 6, regions=REGIONS)
+    source.write_text(source.read_text("utf-8").replace("600 GiB", "200 GiB", count=6), encoding="utf-8")
+    plan = plan_of(source)
+    assert fullest(plan) == pytest.approx(600)
+    assert stored_bytes(plan.design, plan.workload) == pytest.approx(6 * 400 * GIB, rel=0.001)
 
 
 @pytest.mark.slow
