@@ -283,6 +283,11 @@ def test_formula_names_the_columns_that_it_ignores(log, formula):
             assert formula(log.assign(**column)) == expected
 
 
+def test_formula_does_not_blame_the_statuses_for_posts(log):
+    with pytest.warns(UserWarning, match="ignores the log's writes,"):
+        cache.che(log.assign(method=["GET", "POST"] * 2000, status=200), SIZE)
+
+
 def test_own_ttl_and_share_of_reads_replace_those_of_the_log(log):
     marked = log.assign(ttl=TTL, write=[False, True] * 2000)
     options = {"ttl": 60, "read_fraction": 0.5}
