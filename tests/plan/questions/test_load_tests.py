@@ -339,7 +339,9 @@ def test_a_lesson_calls_a_plan_overloaded_only_after_a_saturated_test(tmp_path, 
 
 
 def measurements_of(plan, log):
-    measured = Measurement(log["latency_ms"] / 1000, log["time"], concurrency=log["concurrency"])
+    measured = Measurement(
+        log["latency_ms"] / 1000, log["time"], ok=log.get("ok", True), concurrency=log["concurrency"]
+    )
     return MeasuredPlan(plan, fitted_node(plan, MeasuredLoad(measured), 3))
 
 
@@ -361,3 +363,16 @@ def test_an_unlabelled_test_of_kafka_counts_the_messages_produced():
     )
     operations = [measurements_of(plan, step_test(5000)).node.operations for plan in plans]
     assert operations == pytest.approx([3 + 1, 3 + 3], rel=0.01)
+
+
+@pytest.mark.parametrize(("stated", "expected"), [(0.01, 0.05), (0.1, None)])
+def test_the_higher_of_the_tested_and_the_stated_errors_counts(stated, expected):
+    log = unsaturated_test().assign(ok=lambda log: log.index % 20 > 0)
+    plan = three_nodes(cluster={"capacity": 10_000}, risks={"errors": stated})
+    assert measurements_of(plan, log).settings.get("risks.errors") == pytest.approx(expected, abs=0.002)
+
+
+@pytest.mark.parametrize(("observed_p99", "uses_test"), [(0.2, False), (0.001, True)])
+def test_a_test_sets_the_latency_only_if_it_is_slower_than_the_observed_p99(observed_p99, uses_test):
+    plan = three_nodes(cluster={"capacity": 11_500}, observed={"rate": 7500, "nodes": 3, "read_p99": observed_p99})
+    assert ("latency.read" in measurements_of(plan, unsaturated_test()).settings) == uses_test
