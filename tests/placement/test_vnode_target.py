@@ -47,7 +47,7 @@ def test_a_loose_limit_is_still_answered(nodes, limit, vnodes):
     assert VnodeTarget(nodes, limit).vnodes == vnodes
 
 
-@pytest.mark.parametrize("limit", [1.05, "1.05", "5%", " 5 % ", "105%"])
+@pytest.mark.parametrize("limit", [1.05, "1.05", "5%", " 5 % ", "+5%", "105%"])
 def test_a_limit_is_a_multiple_of_the_mean_or_a_percentage(limit):
     assert VnodeTarget(12, limit).max_imbalance == pytest.approx(1.05)
 

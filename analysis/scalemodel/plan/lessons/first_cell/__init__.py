@@ -16,6 +16,7 @@ from .caches import read_requests
 from .forecasts import read_other_plans
 from .outages import OUTAGE_PARAMETERS, read_outage_log
 from .regions import read_regions_and_targets
+lazy from ....placement.vnode_target import multiple_of_mean
 
 READERS: Mapping[Callable[[FirstCell], None], tuple[str, ...]] = {
     read_other_plans: ("others",),
@@ -36,6 +37,8 @@ def read_first_cell(
     for name in parameters:
         _check.known(name, amounts, f"parameter {_check.quoted(name)}")
     refuse_bare_numbers(parameters)
+    if (limit := parameters.get("max_imbalance")) is not None:
+        parameters = {**parameters, "max_imbalance": multiple_of_mean(limit)}
     typed = read_parameters(parameters, amounts)
     options = {name: value for name, value in typed.items() if name in option_amounts}
     changes = {name: value for name, value in typed.items() if name in PLAN_PARAMETERS and name not in options}
