@@ -54,6 +54,9 @@ def test_a_number_with_two_meanings_is_refused(parameters, message):
         ({"node_down": "30%"}, "node_down", 0.3),
         ({"budget": 0.07}, "budget", 0.07),
         ({"hit_ratio": 90}, "hit_ratio", 0.9),
+        ({"max_imbalance": "10%"}, "max_imbalance", 1.1),
+        ({"max_imbalance": "110%"}, "max_imbalance", 1.1),
+        ({"max_imbalance": "+150%"}, "max_imbalance", 2.5),
         ({"p50": 400 * ms, "p99": "2 s"}, "p50", 0.4),
         ({"p50": 2 * ms, "p99": 400 * ms}, "p99", 0.4),
         ({"p50": 2 * ms, "p99": 1500 * ms}, "p99", 1.5),
@@ -88,6 +91,8 @@ def test_the_remedy_for_ambiguous_dates_works():
     [
         "node,zone\ndb1,a\ndb2,b\ndb3,c\n",
         "Node;Zone;Owner\r\ndb1;a;x\r\ndb2;b;x\r\ndb3;c;y\r\n",
+        "host,availability_zone\ndb1,a\ndb2,b\ndb3,c\n",
+        "hostname\ndb1\ndb2\ndb3\n",
         "node\ndb1\ndb2\ndb3\n",
         "db1\ndb2\ndb3\n",
     ],

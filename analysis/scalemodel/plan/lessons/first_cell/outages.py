@@ -1,13 +1,14 @@
 """The log of outages in the first cell of the lesson on availability."""
 
 import os
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
 lazy import pandas as pd
 
-from ...._base import check as _check
 from ....errors import InputError, malformed_as, missing_file_as_input_error, prefixed
+from ....topology import NODE_COLUMN_NAMES
 from ...parameters import PLAN_NUMBERS
 from ...plan import Plan
 from .base import FirstCell
@@ -15,7 +16,6 @@ lazy from ...._tables.table import Table
 lazy from ....availability import read_outages
 
 OUTAGE_PARAMETERS = ("outages", "period", "fleet", "dates")
-FLEET_COLUMNS = ("node", "zone", "region")
 
 
 def read_outage_log(cell: FirstCell) -> None:
@@ -62,11 +62,6 @@ def _read_fleet(path: Path) -> pd.DataFrame | list[str]:
             frame = pd.read_parquet(path)
     else:
         with prefixed(f"{path}: "):
-            table = Table(path, FLEET_COLUMNS)
+            table = Table(path, list(chain(*NODE_COLUMN_NAMES.values())))
             frame = pd.DataFrame([list(fields.values()) for _, fields in table.rows()], columns=list(table.names))
-    frame = frame.rename(columns=lambda name: str(name).strip().lower())
-    if len(frame.columns) == 1:
-        return list(frame.iloc[:, 0])
-    if "node" not in frame:
-        raise InputError(f"fleet must have the columns node and zone (got {_check.quoted(list(frame))})")
-    return frame[[name for name in FLEET_COLUMNS if name in frame]]
+    return list(frame.iloc[:, 0]) if len(frame.columns) == 1 else frame
