@@ -5,7 +5,9 @@ from pathlib import Path
 
 import pytest
 from notebooks.test_replica_lessons import run_notebook
+from paths import ROOT
 
+from scalemodel import read_plan
 from scalemodel.replication import compare_replicas
 
 pytestmark = pytest.mark.slow
@@ -68,9 +70,17 @@ def test_an_architect_gets_the_choice_for_their_regions_and_its_levels(targets, 
 
 
 def test_targets_alone_choose_within_one_region():
-    _, (text,), _ = run_notebook("18", whole=False, zones=5, targets={"availability": "99.999%"})
+    names, (text, *_), _ = run_notebook("18", zones=5, nodes=10, targets={"availability": "99.999%"})
     assert text.startswith("Cheapest within the targets: **5 replicas at QUORUM**;")
-    assert "region" not in text
+    assert "Without `round_trips`, all replicas are in one region." in text
+    assert names["designs"].title == names["result"].title
+    assert set(names["by_level"]["placement"]) == {"5"}
+
+
+def test_targets_alone_choose_among_the_regions_of_a_plan():
+    plan = ROOT / "notebooks" / "ledger.toml"
+    _, (text,), _ = run_notebook("18", whole=False, plan=plan, targets={"tolerate": "region"})
+    assert f"**1+1+1 replicas at QUORUM** ({', '.join(read_plan(plan).design.regions)})" in text
 
 
 def test_two_regions_get_the_closest_design_and_what_it_misses():

@@ -23,7 +23,9 @@ def design_framing(context: LessonContext) -> Framing:
     if given.targets is None:
         availability = format_share(given.availability, digits=8)
         sentences.append(f"The targets are to survive a region, and {availability} availability.")
-    if given.round_trips is not None:
+    if given.round_trips is None:
+        sentences.append("Without `round_trips`, all replicas are in one region.")
+    else:
         sentences.append(f"A region is assumed to be down {REGION_DOWN} of the time.")
     sentences.append("[Compare the levels](#Consistency-levels).")
     return Framing(
