@@ -126,7 +126,7 @@ def test_the_first_answer_lists_no_pauses_for_a_plan_without_an_election(tmp_pat
 @pytest.mark.parametrize(("restore_fails", "years"), [(0.1, "200"), (0.01, "2,000")])
 def test_the_first_answer_on_data_loss_counts_the_failed_restores(restore_fails, years):
     answer = Plan.of(**EVEN).data_loss(mistakes=0.05, outages=0, restore_fails=restore_fails)
-    assert answer.parts["causes"].markdown.endswith(f"With backups, data is lost once every {years} years.")
+    assert answer.parts["causes"].markdown.endswith(f"loss from any cause is expected once every {years} years.")
 
 
 def test_the_first_answer_on_retries_names_the_default_clients_only_if_it_rests_on_them():
@@ -135,8 +135,9 @@ def test_the_first_answer_on_retries_names_the_default_clients_only_if_it_rests_
 
     assert "does not recover by itself" in text()
     assert "the default of 3 attempts with a 1 s timeout" in text()
-    assert "default" not in text(clients={"timeout": "1 s", "attempts": 3})
-    assert "default" not in text(cluster={"nodes": 6, "zones": 3, "capacity": 5_000})  # overloaded anyway
+    assert "assumes a single attempt" in text(clients={"timeout": "1 s"})
+    assert "assumes" not in text(clients={"timeout": "1 s", "attempts": 3})
+    assert "assumes" not in text(cluster={"nodes": 6, "zones": 3, "capacity": 5_000})  # overloaded anyway
 
 
 def test_the_advice_for_the_example_has_its_own_line_if_a_plan_has_no_failover(tmp_path):

@@ -27,7 +27,7 @@ class LossesByCause(Stated):
     def markdown(self) -> str:
         """The frequency of data loss and the best countermeasure, in bold, and what backups leave of all losses."""
         with_backups = format_frequency(self._analysis.losses_by_measure[BACKUP].total)
-        return f"**{self._answer.decision}.** With backups, data is lost {with_backups}."
+        return f"**{self._answer.decision}.** With backups, loss from any cause is expected {with_backups}."
 
     def to_frame(self) -> pd.DataFrame:
         """Return the columns ``cause`` and ``losses_per_year``, with a row for each of the three causes."""

@@ -27,8 +27,11 @@ class PlannedOutage(Stated):
     def markdown(self) -> str:
         """Whether the cluster recovers and what to change, in bold, and any default clients on which that rests."""
         decision = f"**{self._answer.decision}.**"
-        if self._analysis.plan.design.clients or self._analysis.is_overloaded:
+        plan = self._analysis.plan
+        if self._analysis.is_overloaded or plan.value("clients.attempts") is not None:
             return decision
+        if plan.design.clients:
+            return f"{decision} This assumes a single attempt, because the plan has no `clients.attempts`."
         return (
             f"{decision} This assumes the default of {DEFAULT_ATTEMPTS} attempts with a "
             f"{format_time(DEFAULT_TIMEOUT)} timeout, because the plan has no `[clients]`."
