@@ -8,6 +8,7 @@ import matplotlib.pyplot as plt
 import pytest
 from notebooks.test_other_clusters import UNKNOWN, code, drawn_in_full, run, run_for_text
 from paths import ROOT, TEST_PLANS
+from step_tests import saved, step_test
 
 from scalemodel import Plan, read_plan
 from scalemodel.errors import InputError
@@ -87,6 +88,14 @@ def test_a_plan_is_sized_from_its_own_log(notebook):
     assert f"the cluster needs {nodes} nodes" in texts[0]
 
 
+def test_the_sizes_for_a_test_that_never_saturates_are_those_of_a_lower_bound(notebook, tmp_path):
+    log = saved(step_test(2_000, users=(2, 4, 6)), tmp_path)
+    names, texts = notebook("15", "outcome", even_cluster(), log=log)
+    assert "**Not confirmed: test with more load.**" in texts[0]
+    assert set(names["loads"]["capacity"]) == {"assumed", "lower bound"}
+    assert texts[-1].startswith("With a node that is no faster than the test has shown")
+
+
 def test_a_log_without_a_plan_gives_a_capacity_and_no_verdict(notebook):
     _, texts = notebook("15", "the end", log=SAMPLE_TEST, tested=3)
     assert "**5.01k operations/s**" in texts[0]
@@ -133,6 +142,7 @@ def test_one_cluster_gets_its_verdict_and_the_lesson_on_the_example_system(noteb
     names, texts = notebook("16", "the end", plan)
     assert "open notebook 00" in texts[0]
     assert "Your plan passes the capacity check." in texts[0]
+    assert "The diagram shows the example." in texts[0]
     assert names["busiest"].name == "reviews"
 
 

@@ -49,6 +49,13 @@ def test_the_sample_test_sizes_only_the_example():
     assert Lesson.read(saved("mine"), "launch.toml", "load-tests").numbers.worked_answer.capacity is None
 
 
+@pytest.mark.parametrize("tested", [3, 12])
+def test_the_nodes_of_a_test_without_a_plan_share_its_throughput_evenly(tested):
+    """Saved notebooks state the throughput of the test as this product."""
+    node = Lesson.read(None, "launch.toml", "load-tests", log=SAMPLE_TEST, tested=tested).answer.found
+    assert node.planned_capacity.estimate.value * node.nodes == pytest.approx(15_020, rel=0.001)
+
+
 def test_an_overload_in_a_saturated_test_names_the_line_for_the_plan():
     text = opening(Lesson.read(saved("mine", rate=100_000), "launch.toml", "load-tests", log=SAMPLE_TEST))
     assert text.startswith("**Your plan is overloaded")
@@ -73,6 +80,14 @@ def test_the_answer_the_limits_and_the_budget_cover_all_plans(others):
     assert lesson.numbers.resource_limits["plan"].head(2).tolist() == ["search", "mine"]
     costs = [read_plan(path).forecast().cost for path in paths]
     assert lesson.numbers.spending["orders"].sum() == pytest.approx(sum(costs))
+
+
+def test_the_order_of_the_other_plans_is_theirs_if_the_first_plan_does_not_grow():
+    others = [saved("search", growth="80%", as_of="2027-01-01")]
+    order, notice, *_ = opening(Lesson.read(saved("mine"), "budget.toml", "forecast", others=others)).splitlines()
+    assert order.startswith("**search: ")
+    assert "example" not in order
+    assert notice.startswith("- The question does not apply to your plan")
 
 
 def test_the_planned_figures_of_the_notebook_work_in_a_plan_file(tmp_path):

@@ -35,6 +35,9 @@ DOES_NOT_APPLY = "the question does not apply to your plan"
 WHOLE_SYSTEM = "your plan is a whole system, and this lesson is about one cluster"
 ONE_CLUSTER = "your plan has no `[requests]`, so open notebook 00 for it"
 
+ONE_OPERATION_PER_REQUEST = frozendict({"replicas": 1, "placement.scheme": "modulo"})
+"""The replication and the uneven ring of an example say nothing about the reader's load test."""
+
 
 @dataclass(frozen=True, eq=False, repr=False)
 class Lesson:
@@ -147,8 +150,7 @@ class Lesson:
                 base = base.replace(**{"workload.object_bytes": own.workload.mean_object_size})
                 borrowed += ("object_bytes",)  # the log asks for the reader's objects
             taught = with_parameters(base, **cell.changes)
-            # The replication of the example says nothing about the reader's load test.
-            answer = ask(taught.replace(replicas=1) if cell.options.get("log") else taught)
+            answer = ask(taught.replace(**ONE_OPERATION_PER_REQUEST) if cell.options.get("log") else taught)
 
         numbers = dict.fromkeys([*parameters, *uses]) | cell.typed
         origins = dict.fromkeys(cell.typed, FIRST_CELL)
@@ -250,7 +252,7 @@ class Lesson:
         notice = self._notice_before(framing.what_if)
         if notice and self.is_example and self._own_answer is not None and self._own_answer.decision in text:
             text = f"{text}\n- {sentence(self.reason)} {self._example_notice}"
-        elif notice and self.is_example and self._has_log:  # the text is about the log, which is the reader's too
+        elif notice and self.is_example and self._has_other_files:  # the text is about these, and not the example
             text = f"{text}\n- {notice.replace('**', '')}"
         elif self.reason in (DOES_NOT_APPLY, WHOLE_SYSTEM):  # advice for the example is no order for the reader
             text = f"{notice}\n- For {self.subject}, the answer would be: {text.replace('**', '')}"
@@ -263,6 +265,11 @@ class Lesson:
         display(Answer(f"{joined(overload, text)}\n- {sources or self._file_text}"))
 
     @property
+    def _has_other_files(self) -> bool:
+        """Whether the first cell names a log or further plans."""
+        return self._has_log or self.numbers.portfolio is not None
+
+    @property
     def _has_question(self) -> bool:
         """False for a lesson on the whole plan, whose answer is the verdict itself."""
         return self.answer is not None
@@ -270,6 +277,8 @@ class Lesson:
     @property
     def _file_text(self) -> str:
         """The plan's file as it was typed. An absolute path would make stored outputs depend on the machine."""
+        if self.reason == ONE_CLUSTER:  # which gets its own verdict
+            return "The diagram shows the example."
         if self.is_example:
             return f"For {self.subject}."
         return f"For `{self._path}`{'' if os.path.dirname(self._path) else " in this notebook's folder"}."

@@ -20,7 +20,9 @@ BUDGET_SCALE = 0.8
 def forecast_opening(answer: Forecast, context: OpeningContext) -> Stated:
     """Return the opening for all plans of the first cell."""
     portfolio = context.numbers.portfolio
-    return NextOrder(answer, context.subject) if portfolio is None else NextOrderOfAll(portfolio, context.is_example)
+    if portfolio is None:
+        return NextOrder(answer, context.subject)
+    return NextOrderOfAll(portfolio, has_example=context.own_plan is None)  # otherwise, a notice names any example
 
 
 @dataclass(frozen=True, eq=False, repr=False)
