@@ -24,11 +24,16 @@ def with_function_entries(text: str) -> str:
     return PART.sub(lambda match: f"<!-- {match[1]} -->\n\n{_entry(match[1])}\n<!-- end -->", text)
 
 
+def sections_of(member: Any) -> dict[str, str]:
+    """Return the sections of a docstring by their titles, such as "Parameters"."""
+    _, *parts = SECTION.split(f"{inspect.getdoc(member)}\n")
+    return dict(zip(parts[::2], parts[1::2], strict=True))
+
+
 def _entry(name: str) -> str:
     wrapped: Any = reduce(getattr, name.split("."), scalemodel)
     member = inspect.unwrap(wrapped)
-    _, *parts = SECTION.split(f"{inspect.getdoc(member)}\n")
-    sections = dict(zip(parts[::2], parts[1::2], strict=True))
+    sections = sections_of(member)
     blocks = [
         "\n".join(_arguments(sections.get("Parameters", ""))),
         *_results(sections.get("Returns", "")),
@@ -36,7 +41,7 @@ def _entry(name: str) -> str:
     ]
     details = "\n\n".join(filter(None, blocks)).replace("``", "`")
     return (
-        f"**`{name}`**`{signature(member)}`\n\n{summary(member)}\n\n"
+        f"### `{name}`\n\n`{name.rpartition('.')[2]}{signature(member)}`\n\n{summary(member)}\n\n"
         f"<details><summary>Details</summary>\n\n{details}\n\n</details>\n"
     )
 

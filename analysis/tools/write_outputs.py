@@ -20,6 +20,7 @@ from click.testing import CliRunner
 from function_entries import with_function_entries
 from generated import DOCS
 from matplotlib import pyplot
+from member_tables import with_member_tables
 from website.api import with_name_tables
 
 from scalemodel.cli import main
@@ -85,7 +86,7 @@ def written(page: Path, folder: Path) -> str:
     for sample in SAMPLE_LINK.findall(text):
         shutil.copy(page.parent / sample, folder)
     if page in API_PAGES:
-        text = with_name_tables(text, page)
+        text = with_member_tables(with_name_tables(text, page))
     if page in MODEL_PAGES:
         text = with_function_entries(text)
     with chdir(folder):

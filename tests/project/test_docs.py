@@ -16,6 +16,7 @@ import write_policies
 import write_schemes
 from function_entries import with_function_entries
 from jsonschema import Draft202012Validator
+from member_tables import with_member_tables
 from paths import ROOT
 from website.api import NAME, TASK, signature, with_name_tables
 from website.pages import OUTSIDE_DOCS
@@ -23,7 +24,7 @@ from write_outputs import API_PAGES, FENCE, GUIDES, MODEL_PAGES, README, TUTORIA
 
 from scalemodel.cache import miss_ratio_curve
 from scalemodel.cli import main
-from scalemodel.plan import Plan
+from scalemodel.plan import Evaluation, Plan
 from scalemodel.plan.file.schema import SCHEMA
 from scalemodel.plan.questions import QUESTIONS
 from scalemodel.replication import ReplicaComparison
@@ -154,12 +155,24 @@ def test_an_api_page_has_the_source_signature_and_summary_of_each_name(page):
     lines = [line for _, names in TASK.findall(text) for line in names.splitlines()]
     assert lines
     assert [line for line in lines if not NAME.match(line)] == []
-    assert text == with_name_tables(text, page), "run: python analysis/tools/write_outputs.py"
+    assert text == with_member_tables(with_name_tables(text, page)), "run: python analysis/tools/write_outputs.py"
 
 
 def test_a_signature_shows_only_what_a_user_can_type():
     assert "read_options=…, executor=…" in signature(miss_ratio_curve)
     assert not signature(ReplicaComparison)
+
+
+def test_a_main_function_links_to_its_entry():
+    table = "## Order\n\n| name | purpose |\n|---|---|\n| `kth_of` |\n"
+    assert "[`kth_of`](../quorums.md#latencykth_of)" in with_name_tables(table, ROOT / "docs" / "api" / "latency.md")
+
+
+def test_a_class_lists_its_fields_properties_and_methods():
+    table = with_member_tables("<!-- members of plan.Evaluation -->\n<!-- end -->")
+    purposes = dict(re.findall(r"^\| `(\w+).*` \| (.*) \|$", table, re.MULTILINE))
+    assert purposes.keys() == {name for name in dir(Evaluation) if name[0] != "_"} | {"name", "model", "targets"}
+    assert all(purpose.endswith(".") for purpose in purposes.values())
 
 
 def test_a_new_row_gets_its_signature_and_summary():
@@ -175,7 +188,7 @@ def test_a_new_row_gets_its_signature_and_summary():
 def test_the_page_of_a_model_has_the_arguments_of_its_main_functions(page):
     text = page.read_text(encoding="utf-8")
     headings = re.findall(r"^## (.*)", text, re.MULTILINE)
-    assert headings[-4:] == ["Main functions", "Assumptions", "Method", "Limits"]
+    assert headings[-4:] == ["Assumptions", "Method", "Limits", "Main functions"]
     assert "Returns `" in text
     assert text == with_function_entries(text), "run: python analysis/tools/write_outputs.py"
 

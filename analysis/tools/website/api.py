@@ -1,14 +1,14 @@
 """Complete the pages in docs/api/ with the docstrings.
 
 A page has an example, and a section for each task that ends with a table of names. In the repository, each name
-has its signature and its summary, and links to its source. On the site, it links to the task's page of docstrings.
-Every public function is listed. A class that no task lists, such as a result, joins the task of a name from its file.
+has its signature and its summary, and links to its entry on the page of a model, or else to its source. On the site, it
+links to the task's page of docstrings. Every public name is listed.
 """
 
 import inspect
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -19,7 +19,7 @@ from scalemodel.display import Shown
 from scalemodel.plan import Evaluation, Plan, SystemPlan
 from scalemodel.plan.questions import QUESTIONS
 
-from .pages import toctree, write
+from .pages import DOCS, toctree, write
 
 LIBRARY = Path(scalemodel.__file__).parent
 
@@ -30,6 +30,8 @@ FURTHER_READING = re.compile(r"^See the (?:.+\n)+", re.MULTILINE)
 NAME = re.compile(r"^\| \[?`([\w.]+)`.*? \|(?: (.*) \|)?$", re.MULTILINE)
 """A row of a task's table, with its name and its purpose. A constant has no docstring, so its purpose is typed."""
 
+ENTRY_HEADING = re.compile(r"^### `([\w.]+)`$", re.MULTILINE)
+
 MAX_DEFAULT_LENGTH = 40
 
 
@@ -38,13 +40,7 @@ class Task:
     """A group of public names, each with its subject, such as ``placement.balance``."""
 
     title: str
-    main_names: list[str]
-    other_names: list[str] = field(default_factory=list)
-
-    @property
-    def names(self) -> list[str]:
-        """All names, with the main ones first."""
-        return [*self.main_names, *self.other_names]
+    names: list[str]
 
     @property
     def file_name(self) -> str:
@@ -65,7 +61,7 @@ def write_api(sources: Path) -> None:
         if page.stem == "plan":
             write(page.with_suffix("") / "results.rst", _results_page(guide, name_by_id))
             entries.insert(1, "plan/results")
-        write(page, _with_docstring_links(text, page, tasks[page]) + toctree(entries))
+        write(page, _with_docstring_links(text, page) + toctree(entries))
 
 
 def read_tasks(texts: dict[Path, str]) -> dict[Path, list[Task]]:
@@ -77,19 +73,14 @@ def read_tasks(texts: dict[Path, str]) -> dict[Path, list[Task]]:
         ]
         for page, text in texts.items()
     }
-    listed = {name: task for page_tasks in tasks.values() for task in page_tasks for name in task.main_names}
-    task_by_file = {_file_of(name): task for name, task in reversed(listed.items())}
+    listed = [name for page_tasks in tasks.values() for task in page_tasks for name in task.names]
     documented = {id(_original(name)) for name in listed}
     subjects = sorted({name.partition(".")[0] for name in listed})
     names = [f"{subject}.{name}" for subject in subjects for name in getattr(_subject(subject), "__all__", ())]
-    # A subject can export a name of another one, which is then documented where it is defined.
-    for name in sorted(names, key=lambda name: not _file_of(name).startswith(f"scalemodel.{name.partition('.')[0]}.")):
-        if id(_original(name)) in documented:
-            continue
-        if inspect.isfunction(_original(name)) or _file_of(name) not in task_by_file:
+    # A subject can export a name of another one, which is then listed only once.
+    for name in names:
+        if id(_original(name)) not in documented:
             raise LookupError(f"the public name {name} is in no task; list it on its page in docs/api/")
-        task_by_file[_file_of(name)].other_names.append(name)
-        documented.add(id(_original(name)))
     return tasks
 
 
@@ -114,7 +105,8 @@ def _file_of(name: str) -> str:
 
 
 def with_name_tables(text: str, page: Path) -> str:
-    """Return an API page in which each class and function has its source file, its signature and its summary."""
+    """Return an API page in which each class and function has its link, its signature and its summary."""
+    entries = _entry_links()
 
     def row(name: str, purpose: str) -> str:
         full_name = _full_name(name, page)
@@ -125,13 +117,23 @@ def with_name_tables(text: str, page: Path) -> str:
             return f"| `{name}` | {purpose} |\n"
         source = Path(inspect.getfile(import_module(_file_of(full_name)))).relative_to(LIBRARY.parent)
         arguments = signature(member)
-        call = f"[`{name}`](../../analysis/{source.as_posix()}){arguments and f'`{arguments}`'}"
-        return f"| {_cell(call)} | {_cell(summary(member))} |\n"
+        link = entries.get(full_name, f"../../analysis/{source.as_posix()}")
+        call = f"[`{name}`]({link}){arguments and f'`{arguments}`'}"
+        return f"| {cell(call)} | {cell(summary(member))} |\n"
 
     def section(match: re.Match[str]) -> str:
         return _before_rows(match) + "".join(row(name, purpose) for name, purpose in NAME.findall(match[2]))
 
     return TASK.sub(section, text)
+
+
+def _entry_links() -> dict[str, str]:
+    """Return the link from an API page to the entry of each main function."""
+    return {
+        name: f"../{page.name}#{name.replace('.', '').lower()}"
+        for page in sorted(DOCS.glob("*.md"))
+        for name in ENTRY_HEADING.findall(page.read_text(encoding="utf-8"))
+    }
 
 
 def signature(member: Any) -> str:
@@ -176,11 +178,16 @@ def _shown_default(default: Any) -> Any:
 
 def summary(member: Any) -> str:
     """Return the first paragraph of a docstring, in one line of Markdown."""
-    docstring = inspect.getdoc(member) or ""
-    return " ".join(docstring.partition("\n\n")[0].split()).replace("``", "`")
+    return first_paragraph(inspect.getdoc(member) or "")
 
 
-def _cell(text: str) -> str:
+def first_paragraph(text: str) -> str:
+    """Return the first paragraph of a text in the markup of docstrings, in one line of Markdown."""
+    return " ".join(text.partition("\n\n")[0].split()).replace("``", "`")
+
+
+def cell(text: str) -> str:
+    """Escape a text for a table in Markdown."""
     return text.replace("|", r"\|")
 
 
@@ -188,14 +195,10 @@ def _before_rows(task: re.Match[str]) -> str:
     return task[0].removesuffix(task[2])
 
 
-def _with_docstring_links(text: str, page: Path, tasks: list[Task]) -> str:
-    task_by_title = {task.title: task for task in tasks}
-
+def _with_docstring_links(text: str, page: Path) -> str:
     def section(match: re.Match[str]) -> str:
-        task = task_by_title[match[1]]
         rows = "".join(f"| {_link(_full_name(name, page))} | {purpose} |\n" for name, purpose in NAME.findall(match[2]))
-        others = f"\nRelated: {', '.join(map(_link, task.other_names))}.\n" if task.other_names else ""
-        return f"{_before_rows(match)}{rows}{others}"
+        return f"{_before_rows(match)}{rows}"
 
     return TASK.sub(section, text)
 
