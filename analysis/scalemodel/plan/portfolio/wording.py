@@ -139,7 +139,10 @@ def missed_targets(member: PlanForecast) -> str:
         return f"No design meets the targets from {month}, so the cost of these months is unknown."
     if outlook.over_budget is not None:
         return f"The cost exceeds its target {outlook.calendar.when(outlook.over_budget)}."
-    is_missed = outlook.fails_today or not (member.forecast._analysis.decision.holds or outlook.steps)
+    decision = member.forecast._analysis.decision
+    if outlook.fails_today and decision.is_only_beyond_bound:
+        return "Not confirmed: the capacity is only a lower bound. Measure before you order."
+    is_missed = outlook.fails_today or not (decision.holds or outlook.steps)
     return "Today's design misses its targets." if is_missed else ""
 
 
