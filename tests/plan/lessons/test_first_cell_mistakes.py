@@ -91,7 +91,7 @@ def test_the_remedy_for_ambiguous_dates_works():
     [
         "node,zone\ndb1,a\ndb2,b\ndb3,c\n",
         "Node;Zone;Owner\r\ndb1;a;x\r\ndb2;b;x\r\ndb3;c;y\r\n",
-        "host,availability_zone\ndb1,a\ndb2,b\ndb3,c\n",
+        "Host,Availability Zone\ndb1,a\ndb2,b\ndb3,c\n",
         "hostname\ndb1\ndb2\ndb3\n",
         "node\ndb1\ndb2\ndb3\n",
         "db1\ndb2\ndb3\n",
@@ -101,6 +101,12 @@ def test_a_fleet_can_be_a_file(tmp_path, text):
     (tmp_path / "fleet.csv").write_text(text, encoding="utf-8")
     log = availability(outages="log.csv", period=PERIOD, fleet="fleet.csv").outage_log
     assert (log.nodes, log._fleet.has_zones) == (3, "zone" in text.lower())
+
+
+def test_a_fleet_without_a_header_gets_a_remedy_for_its_file(tmp_path):
+    (tmp_path / "fleet.csv").write_text("db1,a\ndb2,b\n", encoding="utf-8")
+    with pytest.raises(InputError, match=r"fleet\.csv needs a header line that names node and zone"):
+        availability(outages="log.csv", period=PERIOD, fleet="fleet.csv")
 
 
 def test_the_fleet_is_the_typed_nodes_or_else_those_of_the_plan():

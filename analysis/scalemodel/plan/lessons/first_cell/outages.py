@@ -1,12 +1,12 @@
 """The log of outages in the first cell of the lesson on availability."""
 
 import os
-from itertools import chain
 from pathlib import Path
 from typing import Any
 
 lazy import pandas as pd
 
+from ...._base import check as _check
 from ....errors import InputError, malformed_as, missing_file_as_input_error, prefixed
 from ....topology import NODE_COLUMN_NAMES
 from ...parameters import PLAN_NUMBERS
@@ -16,6 +16,7 @@ lazy from ...._tables.table import Table
 lazy from ....availability import read_outages
 
 OUTAGE_PARAMETERS = ("outages", "period", "fleet", "dates")
+FLEET_COLUMNS = [name for role in ("node", "zone", "region") for name in NODE_COLUMN_NAMES[role]]
 
 
 def read_outage_log(cell: FirstCell) -> None:
@@ -62,6 +63,11 @@ def _read_fleet(path: Path) -> pd.DataFrame | list[str]:
             frame = pd.read_parquet(path)
     else:
         with prefixed(f"{path}: "):
-            table = Table(path, list(chain(*NODE_COLUMN_NAMES.values())))
+            table = Table(path, FLEET_COLUMNS)
             frame = pd.DataFrame([list(fields.values()) for _, fields in table.rows()], columns=list(table.names))
-    return list(frame.iloc[:, 0]) if len(frame.columns) == 1 else frame
+    if len(frame.columns) == 1:
+        return list(frame.iloc[:, 0])
+    frame = frame.rename(columns=lambda name: str(name).strip().lower().replace(" ", "_"))
+    if not any(name in frame for name in NODE_COLUMN_NAMES["node"]):
+        raise InputError(f"{path} needs a header line that names node and zone (got {_check.quoted(list(frame))})")
+    return frame[[name for name in FLEET_COLUMNS if name in frame]]
