@@ -57,7 +57,8 @@ def test_the_downtime_is_the_failovers_times_their_duration(restarts):
 def test_a_plan_without_an_election_is_taught_with_that_of_etcd(numbers_of):
     given = numbers_of("configuration.toml", "failover", **WITH_STANDBY)
     assert not given.has_election
-    assert (len(given.election.members), given.election.heartbeat, given.election_timeout) == (3, 0.1, 1.0)
+    assert len(given.election.members) == 3
+    assert (given.election.heartbeat, given.election_timeout) == pytest.approx((0.1, 1.0), rel=1e-12, abs=0)
 
 
 def test_the_drawings_of_a_failover_add_up():

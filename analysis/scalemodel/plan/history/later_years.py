@@ -82,7 +82,7 @@ def _unusual_offsets(logs: Floats) -> Floats:
         return offsets
     rows = np.arange(len(logs))
     usual_step = np.median(np.diff(logs))
-    for row in rows:
+    for row in range(len(logs)):
         start = max(min(row - NEARBY_MONTHS // 2, len(logs) - NEARBY_MONTHS), 0)
         nearby = rows[start : start + NEARBY_MONTHS]
         others = nearby[nearby != row]

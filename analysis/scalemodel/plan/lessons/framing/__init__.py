@@ -19,7 +19,7 @@ lazy from ...questions.recovery.planned_outage import PlannedOutage
 lazy from ...questions.replicas_and_zones.factors import ReplicationFactors
 lazy from ...questions.replicas_and_zones.zones import DowntimeByZones
 lazy from ...questions.tail_latency.idle import IdleHedge
-lazy from ..openings.forecasts import NextOrder
+lazy from ..openings.forecasts import NextOrder, NextOrderOfAll
 lazy from ..openings.load_tests import CapacityForPlan, ThroughputOfTest
 lazy from ..openings.replicas import ChosenDesign
 
@@ -35,10 +35,12 @@ def framing_of(result: Stated, context: LessonContext) -> Framing:
             return Framing(unused=("spike", "duration"), chart_subject=context.subject)
         case NextOrder():
             return Framing(unused=("on_demand",))
+        case NextOrderOfAll():
+            return Framing(uses_whole_plan=False)
         case CapacityForPlan(is_sample=True):
             return Framing(unused=("tested",))
         case ThroughputOfTest():
-            return Framing(unused=("store", "nodes"))
+            return Framing(unused=("store", "nodes"), uses_whole_plan=False)
         case VnodeTarget():
             return vnodes_framing(context)
         case IdleHedge():

@@ -18,18 +18,18 @@ def downtime_framing(context: LessonContext) -> Framing:
 
 def design_framing(context: LessonContext) -> Framing:
     """Name the targets and the rate that the reader did not enter. The designs are Cassandra's, whatever the store."""
-    given = context.numbers
+    numbers = context.numbers
     sentences = []
-    if given.targets is None:
-        availability = format_share(given.availability, digits=8)
+    if numbers.targets is None:
+        availability = format_share(numbers.availability, digits=8)
         sentences.append(f"The targets are to survive a region, and {availability} availability.")
-    if given.round_trips is None:
+    if numbers.round_trips is None:
         sentences.append("Without `round_trips`, all replicas are in one region.")
     else:
         sentences.append(f"A region is assumed to be down {REGION_DOWN} of the time.")
     sentences.append("[Compare the levels](#Consistency-levels).")
     return Framing(
-        before="" if given.store in QUORUM_STORES else "For a store with Cassandra's consistency levels:",
+        before="" if numbers.store in QUORUM_STORES else "For a store with Cassandra's consistency levels:",
         after=" ".join(sentences),
         unused=("store", "replicas"),
         uses_whole_plan=False,

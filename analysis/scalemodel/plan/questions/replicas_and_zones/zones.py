@@ -42,7 +42,9 @@ class DowntimeByZones(Stated):
 
     def plot(self, ax: Axes | None = None) -> Axes:
         """Draw a bar for each layout. Those that need more zones than the plan has are green."""
-        names, labels, colours = [], [], []
+        names = []
+        labels = []
+        colours = []
         for layout in self._layouts:
             needs_zones = layout.zones > self._analysis.current.zones
             downtime = yearly_downtime_text(layout.down)
