@@ -306,6 +306,7 @@ def test_the_tested_cluster_has_the_tested_limit_and_latency(system, seed, tmp_p
     answer = plan.load_tests(saved(log, tmp_path), tested=nodes)
     sustained = answer.found.load.sustained[0].value
     assert sustained == pytest.approx(5000, rel=0.1)
+    assert "Check --operations" not in answer.found.to_toml().replace("\n#", "")
     assert_reproduces(answer._analysis.measured_plan, log, sustained, ("reads", "writes"))
 
 
