@@ -13,6 +13,8 @@ from ..questions.answer.subject_search import shared_evaluation
 from ..questions.load_tests.wording import settings_text
 from ..wording.text import counted, joined
 
+NOT_CONFIRMED = "**Your plan is not confirmed: its load exceeds the lower bound of its capacity.**"
+
 
 def overload_text(plan: Any, answer: Any) -> str:
     """Say that the reader's plan is overloaded in a situation to which its targets apply. Empty if it is not."""
@@ -24,12 +26,13 @@ def overload_text(plan: Any, answer: Any) -> str:
     evaluation: Any = answer._analysis.measured_evaluation if is_tested else shared_evaluation(plan)
     states = evaluation._decision.states
     loads = {situation: state.utilisation.median for situation, state in states.items() if situation.asked}
-    overloaded = [situation for situation, load in loads.items() if 1 < load < math.inf]
-    if not overloaded:
+    exceeded = [situation for situation, load in loads.items() if 1 < load < math.inf]
+    if not exceeded:
         return ""
-    if evaluation.model.design.node.has_lower_bound:  # a node may be far faster than its bound
+    overloaded = [situation for situation in exceeded if not states[situation].is_beyond_bound]
+    if not overloaded:  # a node may be far faster than its bound
         is_said = is_tested and answer.found is not None
-        return "" if is_said else "**Your plan is not confirmed: its load exceeds the lower bound of its capacity.**"
+        return "" if is_said else NOT_CONFIRMED
     worst = max(overloaded, key=lambda situation: (situation.lost is None, loads[situation]))
     unit = "partition" if plan.design.placing.is_serverless else "node"
     finding = f"{joined('Your plan is overloaded', worst.when)}: the busiest {unit} needs {format_share(loads[worst])}"
@@ -40,11 +43,14 @@ def overload_text(plan: Any, answer: Any) -> str:
 
 
 def _system_overload_text(plan: Any) -> str:
-    components = plan.evaluate().components
+    evaluation = plan.evaluate()
+    components = evaluation.components
     overloaded = components[components["utilisation"].between(1, math.inf, inclusive="neither")]
     overloaded = overloaded[overloaded["situation"].isin(["today", "the peak"])]
     if overloaded.empty:
         return ""
+    if evaluation._decision.is_only_beyond_bound:
+        return NOT_CONFIRMED
     worst = overloaded.loc[overloaded["utilisation"].idxmax()]
     finding = f'Your plan is overloaded: "{worst["component"]}" needs {format_share(worst["utilisation"])}'
     return f"**{finding} of its capacity.** Notebook 16 has the options."

@@ -36,6 +36,8 @@ def decision(analysis: PortfolioAnalysis) -> str:
     first = orders[0][0]
     step = as_orders([step for member, step in orders if member is first])[0]
     remark = " (provisional)" if first.outlook.schedule.is_provisional(step.month) else ""
+    if first.forecast._analysis.decision.is_only_beyond_bound:
+        remark = ", unless a test with more load confirms its capacity"
     count = {0: "no order is", 1: "1 order is"}.get(analysis.overdue, f"{counted(analysis.overdue, 'order')} are")
     return f"{first.name}: {step_wording.order(step)}{remark}. As of {analysis.start}, {count} overdue"
 

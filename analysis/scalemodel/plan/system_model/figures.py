@@ -15,6 +15,7 @@ from ...services.state import SystemState
 from ..cluster_model.checks.targets import MEASURES, OVERLOADED, availability_text
 from ..wording.text import per_year, share_text
 from .measurements import AVAILABILITY, LAGS, QUOTA, RETRY_LOAD, TIMES, UTILISATION, MeasuredSystem
+from .store_component import StoreRules
 
 
 def name_of(target: Target) -> str:
@@ -64,6 +65,22 @@ def utilisation_text(share: float, resource: str = "", limit: float | None = Non
     return f"{share_text(share, limit)} of {resource}" if resource else share_text(share, limit)
 
 
+def is_beyond_bound(state: SystemState, name: str) -> bool:
+    """Return whether a store exceeds a lower bound of its capacity, and no real limit."""
+    rules = state.system.parts[name].rules
+    if not isinstance(rules, StoreRules) or not rules.has_lower_bound or math.isinf(state.utilisation(name)):
+        return False
+    calls = state.arrivals[name]
+    return calls.rate > 0 and rules.state(calls.rate - calls.writes, calls.writes, state.lost).is_beyond_bound
+
+
+def exceeds_only_bounds(state: SystemState) -> bool:
+    """Return whether some stores exceed a lower bound of their capacity, and nothing is overloaded or down."""
+    parts = state.system.parts
+    bounded = {name for name in parts if is_beyond_bound(state, name)}
+    return bool(bounded) and all(state.utilisation(name) < FULL for name in parts if name not in bounded)
+
+
 def overuse_text(state: SystemState, name: str, limit: float) -> str:
     """Say how a component exceeds a utilisation limit, or that it is down and why."""
     utilisation = state.use(name)
@@ -76,6 +93,8 @@ def overuse_text(state: SystemState, name: str, limit: float) -> str:
         if resource == "threads":
             return f"{subject} waits for a component that does not respond"
         return f"{subject} loses its quorum (too few {resource or 'replicas'} are left)"
+    if is_beyond_bound(state, name):
+        return f"{subject} needs {format_share(utilisation)} of its tested load"
     if utilisation >= FULL:
         return f"{subject} is overloaded ({format_share(utilisation)} of its {resource or 'capacity'})"
     share = share_text(utilisation, limit)

@@ -22,6 +22,7 @@ from ...services.components import FULL, Part, System
 from ...services.queue_rules import QueueRules
 from ...services.situations import partitions_for
 from ...stores.quotas import QUANTITIES
+from ..cluster_model.checks.targets import UNTESTED
 from ..cluster_model.state.costs import currency_of
 from ..cluster_model.state.resources import NETWORK_OUT
 from ..cluster_model.wording.log_wording import AFTER_RETURN, REASSIGNMENT
@@ -33,7 +34,7 @@ from ..wording.text import digits_near, fails, joined, listed
 from .connection_remedies import lacks_connections
 from .connection_wording import limit_failure, pool_sentence, pool_wait_sentence
 from .failures import culprits, is_about_failures
-from .figures import name_of, overuse_text, utilisation_text, value_text
+from .figures import exceeds_only_bounds, name_of, overuse_text, utilisation_text, value_text
 from .measurements import AVAILABILITY, CONNECTIONS, LAGS, LATENCIES, QUOTA, RETRY_LOAD, TIMES, UTILISATION
 from .model import SystemModel
 from .notes import cold_risk, kafka_of, lost_hits_text, retry_risk
@@ -91,6 +92,9 @@ class SystemWording:
             return f"{check.target.subject} {utilisation_text(measured.value, measured.resource, check.target.limit)}"
         if check.value == math.inf and check.target.metric in LATENCIES and self._is_down(check):
             return "unavailable"
+        is_endless = check.value == math.inf and check.target.metric in LATENCIES
+        if is_endless and exceeds_only_bounds(self.model.home(check.target).state(check.situation)):
+            return UNTESTED
         if check.target.metric == COST:
             cost_text = value_text(check.target, check.value, digits=digits, currency=self.currency)
             return f"at least {cost_text}" if self.model.unpriced else cost_text

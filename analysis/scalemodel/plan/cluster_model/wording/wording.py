@@ -298,8 +298,7 @@ class ClusterWording:
 
     def _is_beyond_bound(self, situation: Situation) -> bool:
         """Return whether the only sign of an overload is a capacity that is a lower bound."""
-        state = self.cluster.state(situation)
-        return self.cluster.design.node.has_lower_bound and state.bottleneck == CPU and state.utilisation.median >= 1
+        return self.cluster.state(situation).is_beyond_bound
 
     def sizes(self, fixed: ClusterModel) -> str:
         """Write how the size of a changed cluster differs from today's, or an empty text."""

@@ -21,6 +21,8 @@ from .subject_search import sized_until
 
 SEE_VERDICT = "See `scalemodel evaluate`."
 
+BEYOND_BOUND = Gist("not confirmed", "the load exceeds the lower bound of the capacity")
+
 
 class Reminder(str):
     """A reason that repeats the verdict. The report omits it."""
@@ -52,6 +54,11 @@ class AnswerWording[A: Analysis](NamedTuple):
     assumptions: Callable[[A], list[Note]] = lambda _: []
     change_heading: Callable[[A], str] = lambda _: "Change"
     names_verdict_fix: Callable[[A], bool] = lambda _: True
+
+
+def beyond_bound_text(load: str) -> str:
+    """Write the headline for a load above a lower bound of the capacity. The real capacity may suffice."""
+    return f"Not confirmed: {load} exceeds the lower bound of the capacity"
 
 
 def change_gist(analysis: Analysis) -> Gist | None:
@@ -121,6 +128,8 @@ def _reminder(analysis: SubjectAnalysis, wording: AnswerWording[Any]) -> Reminde
     """Say that the plan misses its targets, in an answer that proposes no change of its own."""
     if analysis.decision.is_only_overdue:
         return Reminder(f"Note that an order is overdue. {SEE_VERDICT}")
+    if analysis.decision.is_only_beyond_bound:
+        return Reminder(f"Measure before you order: only a lower bound of the capacity is known. {SEE_VERDICT}")
     if analysis.misses_only_other_targets:
         breach = next(iter(breaches(analysis.decision)), "")
         detail = f": {breach}" if breach else ""

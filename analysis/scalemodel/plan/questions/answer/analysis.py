@@ -1,5 +1,6 @@
 """The base classes of the analyses. An analysis has the figures and the choices of a question, and no sentences."""
 
+import math
 from abc import abstractmethod
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -62,6 +63,14 @@ class Analysis(Watched):
     def peak(self) -> State:
         """The cluster at its peak, with all nodes up."""
         return state_at_peak(Model(self.plan.design, self.plan.workload))
+
+    @property
+    def exceeds_only_bound(self) -> bool:
+        """Whether some situations exceed a lower bound of the capacity, and none exceeds a real limit."""
+        if not self.plan.design.node.has_lower_bound:
+            return False
+        exceeded = [state for state in self.states.values() if 1 <= state.utilisation.median < math.inf]
+        return bool(exceeded) and all(state.is_beyond_bound for state in exceeded)
 
     # ---- the change
 

@@ -295,7 +295,8 @@ class Result(Shown, OfOneRelease):
     @property
     def table(self) -> Shown:
         """The main table, formatted for display. `to_frame()` has its figures as numbers."""
-        return TitledTable("", self.to_frame().rename(columns=dict(self._heads)))
+        frame = self.to_frame().rename(columns=dict(self._heads))
+        return TitledTable("", frame, _is_beyond_bound=self._analysis.exceeds_only_bound)
 
     @property
     def _short_table(self) -> Shown:

@@ -15,6 +15,7 @@ lazy from matplotlib.axes import Axes
 from ...._base.arrays import LazyFrame
 from ....availability.loss_causes import DISKS, SIMULTANEOUS_FAILURES
 from ....display import MOST_ROWS, Answer, Shown, format_count, format_share, html_table, significant
+from ...cluster_model.checks.targets import OVERLOADED, UNTESTED
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
 from ...wording.text import counted
 from .table_layout import compact_text
@@ -162,10 +163,13 @@ class TitledTable(ExtraTable):
     """Display labels that apply to this table only, by column name."""
     _figures: Mapping[str, Any] = field(default_factory=dict, kw_only=True)
     """The raw numbers and dates behind formatted columns. Only `to_frame` has them."""
+    _is_beyond_bound: bool = field(default=False, kw_only=True)
+    """Whether the infinite latencies follow from a lower bound of the capacity, and not from an overload."""
 
     @property
     def _formatted(self) -> pd.DataFrame:
-        return in_words(displayed_columns(self).rename(columns=self._labels))
+        cells = in_words(displayed_columns(self).rename(columns=self._labels))
+        return cells.replace(OVERLOADED, UNTESTED) if self._is_beyond_bound else cells
 
     @property
     def title(self) -> str:
@@ -270,7 +274,7 @@ def _infinity_text(name: str) -> str:
     """Return the text for infinity in a column of latency percentiles, durations or amounts."""
     is_latency_percentile = re.search(r"(?:^|_)p\d[\d.]*(?:_ms)?$", name)  # such as "p99" or "read_p99.9_ms"
     if is_latency_percentile:
-        return "overloaded"
+        return OVERLOADED
     if name == "recovery_seconds":  # the end of the simulation
         return f"> {MAX_RECOVERY_TIME:g}"
     return "never" if name.endswith(("_ms", "_seconds", "done_after_minutes")) else "no limit"

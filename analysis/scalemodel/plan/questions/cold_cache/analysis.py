@@ -94,6 +94,13 @@ class WarmUpAnalysis(SubjectAnalysis):
         """Whether every read is answered before its timeout while the cache fills."""
         return survives_refill(self.warm, self.warm_up)
 
+    @property
+    def is_beyond_bound(self) -> bool:
+        """Whether the load after the loss exceeds a lower bound of the capacity, and no real limit."""
+        if not self.design.node.has_lower_bound or self.utilisation_after_loss < 1:
+            return False
+        return self.warm.model.under(self.warm.rate, self.situation.lost, cold=True).is_beyond_bound
+
     @cached_property
     def expiry(self) -> pd.DataFrame:
         """The effect of each refresh strategy when the hottest key expires."""

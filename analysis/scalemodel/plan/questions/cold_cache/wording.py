@@ -8,7 +8,7 @@ from ...cluster_model.moves.sizes import size_text
 from ...cluster_model.wording.transient_warnings import MAX_HARMLESS_REFRESHES, NEGLIGIBLE_WAIT, stampede_text
 from ...wording.shape import Essential
 from ...wording.text import joined
-from ..answer.advice import AnswerWording
+from ..answer.advice import BEYOND_BOUND, AnswerWording, beyond_bound_text
 from ..answer.answer_estimates import Gist
 from .analysis import WarmUpAnalysis
 
@@ -28,12 +28,16 @@ def headline(analysis: WarmUpAnalysis) -> str:
     """Say whether the whole cache can be restarted at once, or else how much of it."""
     when = analysis.situation.when
     warm_utilisation = analysis.warm.utilisation.median
+    if analysis.warm.is_beyond_bound:
+        return beyond_bound_text(joined("even with a warm cache, the load", when))
     if warm_utilisation > 1:
         return joined(
             f"Even with a warm cache, the busiest node is overloaded ({format_share(warm_utilisation)})", when
         )
     share = analysis.lost_share
     loss = joined("a cold cache" if share == 1 else f"the loss of {format_share(share)} of the cache", when)
+    if analysis.is_beyond_bound:
+        return beyond_bound_text(f"the load with {loss}")
     if analysis.warm_up.overloaded_for == 0:
         return _text_without_overload(analysis, loss)
     return _overload_text(analysis, loss)
@@ -76,7 +80,7 @@ def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:
         cheapest_cache = f"{cache_size_text(cache)} in front of {size_text(analysis.design)}"
         setup = "setup with the lowest cost" if analysis.cache_pays else "best one, although it is not advised"
         texts.append(f"The plan has no cache, so this answer assumes the {setup}: {cheapest_cache}.")
-    if (wait := analysis.warm_up.longest_wait) > analysis.timeout:
+    if (wait := analysis.warm_up.longest_wait) > analysis.timeout and not analysis.is_beyond_bound:
         duration = f"for up to {format_time(wait)}" if math.isfinite(wait) else "indefinitely"
         texts.append(Essential(f"Reads queue {duration}. Clients time out and retry, which prolongs the overload."))
     if (refreshes := analysis.refreshes_without_coalescing) > MAX_HARMLESS_REFRESHES:
@@ -86,6 +90,8 @@ def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:
 
 def gist(analysis: WarmUpAnalysis) -> Gist:
     """Summarise the outcome, to test whether an uncertain default changes it."""
+    if analysis.warm.is_beyond_bound or analysis.is_beyond_bound:
+        return BEYOND_BOUND
     if (warm_utilisation := analysis.warm.utilisation.median) > 1:
         return Gist("overloaded", "the nodes are overloaded even with a warm cache", warm_utilisation)
     warm_up = analysis.warm_up

@@ -102,7 +102,8 @@ class ConsistencyChoice(Result):
     @property
     def _short_table(self) -> TitledTable:
         """The table without the drawbacks."""
-        return TitledTable("", self.to_frame().drop(columns="drawback"))
+        frame = self.to_frame().drop(columns="drawback")
+        return TitledTable("", frame, _is_beyond_bound=self._analysis.exceeds_only_bound)
 
     def _short_verdict(self, level: ConsistencyOption) -> str:
         if level.missed:

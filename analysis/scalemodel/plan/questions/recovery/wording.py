@@ -6,7 +6,7 @@ from ....display import format_count, format_share, format_time
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
 from ...wording.shape import Detail, paragraph
 from ...wording.text import joined, sentence
-from ..answer.advice import AnswerWording, node_count_text
+from ..answer.advice import BEYOND_BOUND, AnswerWording, beyond_bound_text, node_count_text
 from ..answer.answer_estimates import Gist
 from .analysis import AS_PLANNED, RecoveryAnalysis
 
@@ -14,6 +14,8 @@ from .analysis import AS_PLANNED, RecoveryAnalysis
 def headline(analysis: RecoveryAnalysis) -> str:
     """Say whether the cluster recovers, and what to change if not."""
     when = analysis.situation.when
+    if analysis.states[analysis.situation].is_beyond_bound:
+        return beyond_bound_text(joined("the load", when))
     if analysis.is_overloaded:
         return f"{joined('The nodes are overloaded', when)}, even without an outage"
     outage = joined(f"from a {format_time(analysis.outage)} outage", when)
@@ -78,6 +80,8 @@ def _utilisation_limit_text(analysis: RecoveryAnalysis) -> str:
 
 def gist(analysis: RecoveryAnalysis) -> Gist:
     """Summarise the answer, to detect whether other defaults would change it: does the cluster recover, how fast?"""
+    if analysis.states[analysis.situation].is_beyond_bound:
+        return BEYOND_BOUND
     if analysis.is_overloaded:
         return Gist("overloaded", "the nodes are overloaded even without an outage")
     if analysis.recovers_in_time:
