@@ -1,4 +1,4 @@
-"""Write the commands and the questions into reference/commands.md. Only the site also has their options."""
+"""Write the commands, the questions and the groups of keys into reference/commands.md. Only the site has options."""
 
 import re
 
@@ -6,6 +6,7 @@ import click
 from generated import DOCS, with_parts
 
 from scalemodel.cli import main
+from scalemodel.plan.file.inputs.key_kinds import KEYS_BY_KIND
 from scalemodel.plan.question_options import describe_options
 from scalemodel.plan.questions import QUESTIONS
 
@@ -14,10 +15,14 @@ PAGE = DOCS / "reference" / "commands.md"
 HELP_ROW = re.compile(r"^ +([a-z-]+)  +(.+)", re.MULTILINE)
 """A name and its explanation in the help of `ask`."""
 
+GROUP_NAMES = {"world": "load and measurements", "design": "design", "targets": "targets"}
+KIND_NAMES = {"setting": "setting", "fact": "fact", "premise": "assumption"}
+"""The manual's words for the roles and the kinds of keys."""
+
 
 def written() -> str:
     """Return the page with its generated parts up to date."""
-    parts = {"commands": _command_table, "questions": _question_table}
+    parts = {"commands": _command_table, "questions": _question_table, "kinds": _group_table}
     return with_parts(PAGE, lambda name: parts[name]())
 
 
@@ -38,6 +43,16 @@ def _command_table() -> str:
         label = f"[`{name}`](#{name})" if f"\n### {name}\n" in text else f"`{name}`"
         rows.append(f"| {label} | {main.commands[name].get_short_help_str(limit=120)} |\n")
     return "| command | purpose |\n|---|---|\n" + "".join(rows)
+
+
+def _group_table() -> str:
+    rows = [
+        f"| {group} | {KIND_NAMES[entry.kind]} | {', '.join(f'`{key}`' for key in keys)} |\n"
+        for role, group in GROUP_NAMES.items()
+        for entry, keys in KEYS_BY_KIND.items()
+        if entry.role == role
+    ]
+    return "| group | kind | keys |\n|---|---|---|\n" + "".join(rows)
 
 
 def _question_table() -> str:

@@ -1,4 +1,6 @@
-"""Write the library's tables of guesses and of the kinds of keys into reference/verdicts.md."""
+"""Write the library's table of guesses into reference/verdicts.md."""
+
+from collections.abc import Iterable
 
 from generated import DOCS, with_parts
 
@@ -22,10 +24,12 @@ from scalemodel.plan.cluster_model.guesses import (
     USUAL_DAILY_PEAK,
     USUAL_ZONES,
 )
-from scalemodel.plan.file.inputs.key_kinds import KEYS_BY_KIND
 from scalemodel.stores.resources import CPU_UNCERTAINTY, PAGE_CACHE_SHARE, SQL_CPU_UNCERTAINTY
 
 PAGE = DOCS / "reference" / "verdicts.md"
+
+COMMON_GUESSES = ("cpu", "peak", "read_fraction", "popularity", "latency", "object_size")
+"""The rows that the page shows without unfolding."""
 
 DEFAULTS_AND_RANGES = {
     "cpu": (
@@ -107,21 +111,16 @@ DEFAULTS_AND_RANGES = {
 
 def written() -> str:
     """Return the page with its tables up to date."""
-    return with_parts(PAGE, lambda name: _guesses_table() if name == "guesses" else _kinds_table())
+    others = _guesses_table(name for name in GUESSES if name not in COMMON_GUESSES)
+    folded = f"<details><summary>The other assumed defaults</summary>\n\n{others}\n</details>\n"
+    return with_parts(PAGE, lambda _: f"{_guesses_table(COMMON_GUESSES)}\n{folded}")
 
 
-def _guesses_table() -> str:
+def _guesses_table(names: Iterable[str]) -> str:
     lines = ["| name | default | range | key |", "|---|---|---|---|"]
-    for name, guess in GUESSES.items():
+    for name in names:
         default, ends = DEFAULTS_AND_RANGES[name]
-        lines.append(f"| `{name}` | {default} | {ends} | `{guess.key}` |")
-    return "\n".join(lines) + "\n"
-
-
-def _kinds_table() -> str:
-    lines = ["| kind | role | keys |", "|---|---|---|"]
-    for (kind, role), keys in KEYS_BY_KIND.items():
-        lines.append(f"| {kind} | {role} | {', '.join(f'`{key}`' for key in keys)} |")
+        lines.append(f"| `{name}` | {default} | {ends} | `{GUESSES[name].key}` |")
     return "\n".join(lines) + "\n"
 
 

@@ -74,6 +74,38 @@ def test_the_message_on_a_page_of_the_reference(name, content, command):
     assert message in output_of(f"scalemodel {command}")
 
 
+REFERENCE = sorted(path.stem for path in (ROOT / "docs" / "reference").glob("*.md"))
+
+
+def opening_blocks(name):
+    return FENCE.findall(page(f"reference/{name}.md").partition("\n## ")[0])
+
+
+@pytest.mark.parametrize("name", REFERENCE)
+def test_a_page_of_the_reference_opens_with_an_example(name):
+    assert opening_blocks(name)
+
+
+@pytest.mark.parametrize(
+    ("name", "files"),
+    [
+        ("files", ["load.csv"]),
+        ("histories", ["peaks.csv"]),
+        ("infrastructure", ["nodes.csv", "plan.toml"]),
+        ("resources", ["plan.toml"]),
+        ("traces", ["keys.csv"]),
+        ("verdicts", ["plan.toml"]),
+    ],
+)
+def test_the_opening_example_prints_what_it_shows(name, files):
+    *contents, command, shown = (text for _, text in opening_blocks(name))
+    for file, content in zip(files, contents, strict=True):
+        Path(file).write_text(content, encoding="utf-8")
+    printed = output_of(command)
+    for excerpt in shown.split(DOTS):
+        assert one_line(excerpt) in printed
+
+
 def nodes(planned, observed=12):
     return {"{ nodes = 12": f"{{ nodes = {planned}", ", nodes = 12": f", nodes = {observed}"}
 

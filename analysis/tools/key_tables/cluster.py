@@ -2,8 +2,10 @@
 
 from pydantic import BaseModel
 
+from scalemodel.plan.cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
 from scalemodel.plan.file.tables.cluster_tables import PlanTables
 from scalemodel.plan.file.tables.errors import models_in
+from scalemodel.plan.questions.moving_data.analysis import DEFAULT_BANDWIDTH
 from scalemodel.stores import STORES
 
 from .cells import default_text
@@ -46,6 +48,12 @@ DEFAULT_DOWNTIMES = {
     if rule.key == "risks.down"
     for level, share in rule.value.items()
 }
+
+DEFAULTS_OF_MODELS = {
+    "workload.object_bytes": f"[assumed](verdicts.md#assumed-defaults) {default_text(DEFAULT_OBJECT_BYTES, 'bytes')}",
+    "cluster.rebalance_bandwidth": default_text(DEFAULT_BANDWIDTH, "bytes per second"),
+}
+"""The defaults that a model supplies, and that the key's type therefore lacks."""
 
 
 def cluster_tables() -> str:
@@ -97,4 +105,4 @@ def _default(table: str, row: Row) -> str:
     if table == "risks" and row.key.startswith("down"):
         return DEFAULT_DOWNTIMES.get(path, "")
     has_store_default = path in SET_BY_STORES or table in SET_BY_STORES or path.startswith("cluster.traffic_prices.")
-    return "*store*" if has_store_default else row.default
+    return "*store*" if has_store_default else DEFAULTS_OF_MODELS.get(path, row.default)
