@@ -1,6 +1,6 @@
 """Run the races one at a time, print each result, and save the results as JSON.
 
-A full run rewrites races.csv, and the chart and the table in docs/models/performance.md, and the README's ratios.
+A full run rewrites races.csv, the chart in docs/models/performance.md, and the tables of both READMEs.
 A run with --record, or of headline_races alone, renews the selected rows in the same places.
 A ratio below its floor is marked. The exit status is 1 only if a race fails to run.
 """

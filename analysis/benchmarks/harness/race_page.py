@@ -80,7 +80,7 @@ def publish_headlines(results: Sequence[Result], page: Path = FRONT_PAGE) -> Non
     )
 
 
-def publish_frames(results: Sequence[Result], page: Path = PAGE) -> None:
+def publish_frames(results: Sequence[Result], page: Path = README) -> None:
     """Write the ratios of the models on a frame at each size, with our time for the longest."""
     rows_by_work: dict[str, dict[str, Result]] = {}
     for result in against_fastest_peers(results).values():

@@ -2,6 +2,9 @@
 
 One pass, from the requests down, divides the calls of each component by the caches that they have missed. A cache with
 a trace then replays the misses of earlier caches with that trace, and a store gets the popularity of the misses.
+
+A cache replays the misses of the nearest earlier cache with its trace, and each region is a separate cache. A store
+gets the popularity of the misses, by Che's approximation, if the cache calls it once per miss.
 """
 
 from collections import defaultdict

@@ -4,6 +4,9 @@ A call holds its connection for the idle latency of the store, and for its wait 
 that wait: no more calls are ahead than there are connections. So a connection per worker can use the whole capacity.
 A store's contention describes the same wait for callers whom nothing limits, so only what no queue explains counts.
 An observed latency includes the wait at the observed load, so only the change of that wait is added to it.
+
+A pool is overloaded if it serves less than its rate with all connections busy, while the store's other callers keep
+their rates. If the store itself is overloaded, the pool shows the idle latency.
 """
 
 import math

@@ -1,4 +1,9 @@
-"""The regions of a system: where each component runs, which region a call goes to, and where the clients are."""
+"""The regions of a system: where each component runs, which region a call goes to, and where the clients are.
+
+The nodes of a consumer read the nearest cluster of their queue, and get equal shares of its messages even if their
+calls take longer in one region. If they also get direct calls, the messages of a queue without partitions fill up the
+least busy regions first.
+"""
 
 from collections.abc import Collection
 

@@ -1,6 +1,8 @@
 """A run with a fixed seed, which gives the figures of a network with users, and confirms the model of any other.
 
 It ends after a number of calls, because users and retries make their rate unknown.
+
+With users, each design of a search, and each load of a headroom or forecast, has its own run.
 """
 
 import math

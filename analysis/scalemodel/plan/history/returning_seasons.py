@@ -1,4 +1,8 @@
-"""What the short seasons of a history add to each future month. All figures are logarithms."""
+"""What the short seasons of a history add to each future month. All figures are logarithms.
+
+If this year's season has run for four weeks and is weaker than last year's, the forecast keeps the weaker height until
+the season ends.
+"""
 
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,6 +1,13 @@
 """Find the seasons of a week to three months, which the monthly levels alone would take for two level shifts.
 
 The monthly levels show the months of such a season. The daily peaks show its days.
+
+In a history of over a year, such a rise is a season unless another year contradicts it. With one year of history, a
+rise in the first month also counts, unless the history shows that its first week did not recur. A quiet season must
+show in two years, because an outage must not lower the next year.
+
+The days of a season are divided by its height before the monthly levels are fitted, so that a launch is still
+recognised beside a sale.
 """
 
 from dataclasses import replace
