@@ -87,7 +87,7 @@ def test_its_count_of_lost_races_is_the_recorded_one():
         ("72 percentage points too low", "accuracy.md", "72 percentage points too low"),
         ("median factor of 1.4", "accuracy.md", "median factor 1.40, and 8.1 at worst"),
         ("8.1 at worst", "accuracy.md", "median factor 1.40, and 8.1 at worst"),
-        ("17 of 60 predictions", "accuracy.md", "17 of 60 predictions"),
+        ("17 of 60 tests", "accuracy.md", "17 of 60 predictions"),
     ],
 )
 def test_its_errors_are_those_of_the_page_on_accuracy(claim, page, measurement):
