@@ -39,7 +39,7 @@ def test_without_java_the_lab_says_what_to_install(monkeypatch, capsys, store):
     advice = "Run: sudo apt-get install openjdk-17-jre-headless maven"
     output = capsys.readouterr().out
     assert output.count(f"{advice} && ./dev install cassandra-driver\n") == 4 * (store == "cassandra")
-    assert output.count(f"{advice}\n") == 3 * (store == "kafka")
+    assert output.count(f"{advice}\n") == 4 * (store == "kafka")
     assert output.count(f"{advice} iproute2\n") == (store == "kafka")
 
 

@@ -394,6 +394,7 @@ ROUTES = {
     "fullest": lambda n: [pl.expected_fullest(3, n), sum(size * p for size, p in exact_tablets.fullest(3, n).items())],
     "birthdays": lambda n: [pl.fullest_law(2, n)[1][0], pl.touched_law(2, n)[2], 1 - 1 / n],
     "vnodes": lambda n: [pl.vnodes_for_peak(pl.expected_peak_to_mean(n, 2), n), 2],
+    "vnode target": lambda n: [pl.VnodeTarget(n, pl.expected_peak_to_mean(n, 2)).vnodes, 2],
     "any workload": lambda n: [pl.cache_entries_for_any_workload(n, pl.worst_peak_with_cache(n, 2)), 2],
     "known workload": lambda n: [
         pl.cache_entries_for_peak(

@@ -73,7 +73,7 @@ OWN_NUMBERS = {
     "tail-latency": ("p50", "p99"),
     "consistency": ("p50", "p99"),
     "cache-size": ("log", "hit_ratio"),
-    "replicas-and-zones": ("nodes", "zones", "node_down", "outages", "period", "fleet"),
+    "replicas-and-zones": ("nodes", "zones", "node_down", "outages", "period", "fleet", "dates"),
     "forecast": ("others",),
 }
 """The parameters of a notebook that are no options of its question."""
