@@ -1,7 +1,10 @@
 """The latency of Kafka's writes at `acks=all` while brokers pause, predicted from a reading at `acks=1`.
 
 Three brokers hold one partition. They take turns to be stopped with SIGSTOP, as by a collection of garbage. The pauses
-are long, so that they stand out from the other work of the machine. The rest of the method is that of `kafka_acks.py`.
+are long, so that they stand out from the other work of the machine.
+
+The model gets six percentiles at `acks=1`, and predicts the share of delayed writes and the p99 at `acks=all`. The rest
+of the method is that of `kafka_acks.py`.
 """
 
 import signal

@@ -10,16 +10,17 @@ has its own sum in `cluster/responses.py`, because there X and Y differ by shard
 once. `tests/replication/test_compare_with_plans.py` checks that the two agree on an idle cluster.
 """
 
-from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import cached_property
 
 import numpy as np
+from numpy.typing import ArrayLike
 
 from .._base.array_cache import array_cache
+from .._base.check import floats
 from .base import Delegating, Latency
 from .bins import point_masses
-from .data import Discrete
+from .data import Discrete, latency_of
 lazy from .sums import DiscretePairSum
 
 OVERLAP_SHARE = 0.2
@@ -30,7 +31,7 @@ HOP_QUANTILE = 0.05
 """The quantile of an idle replica's read latency that stands for one hop: the fastest responses are mostly network."""
 
 
-def coordinator_hop(idle_latency: Latency, round_trips: Iterable[float] = ()) -> float:
+def coordinator_hop(idle_latency: Latency, round_trips: ArrayLike = ()) -> float:
     """Return a guess of the seconds that a read spends between the coordinator and a replica in its region.
 
     That way is no longer than any known round trip. A round trip of 0, as on the diagonal of a matrix, states nothing.
@@ -41,7 +42,8 @@ def coordinator_hop(idle_latency: Latency, round_trips: Iterable[float] = ()) ->
     >>> coordinator_hop(Constant(0.005), [0, 0.08]), coordinator_hop(Constant(0.005), [0, 0.001])
     (0.005, 0.001)
     """
-    return min([_fastest_reads(idle_latency), *(float(trip) for trip in round_trips if trip > 0)])
+    trips = floats(round_trips, "round_trips")
+    return float(trips[trips > 0].min(initial=_fastest_reads(latency_of(idle_latency, "idle_latency"))))
 
 
 @array_cache(maxsize=32)
