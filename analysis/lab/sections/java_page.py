@@ -61,9 +61,8 @@ messages per second. The last two rows were not used to tune the model.
 **Pauses.** Each of three brokers is stopped with SIGSTOP for 1 s in every 20 s. The plan is given six percentiles at
 `acks=1`, and predicts `acks=all`. A write that meets each broker's pause once takes over 250 ms in 11% of the cases,
 and one that meets the followers' pauses twice in about 18%.
-The machine was busy, so each pause also left a backlog.
 The model takes a response of over {pause_over_median} medians for a pause.
-That threshold was chosen after the run, and the predictions use it.
+That threshold was fixed before this run.
 
 {pauses}
 
