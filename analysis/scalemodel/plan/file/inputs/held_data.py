@@ -162,7 +162,8 @@ def _has_dates(value: Any) -> bool:
 
 def _history(value: Any, key: str) -> HeldData:
     if _check.is_series(value) and any(DIGITS_OF_MONTH.fullmatch(str(label)) for label in value.index[:1]):
-        value = value.rename_axis(value.index.name or "month")  # or 202701 would pass for the number of a row
+        name = value.index.name or "month"  # or 202701 would pass for the number of a row
+        value = value.set_axis(value.index.rename(name))
     if not (_check.is_frame(value) or (_check.is_series(value) and not _check.has_row_numbers(value))):
         raise InputTypeError(
             f"{key} has no times: pass a frame with a column of times, or a Series such as frame.set_index(TIME)[VALUE]"

@@ -24,5 +24,7 @@ def read_regions_and_targets(cell: FirstCell) -> None:
 
 def _planned_round_trips(plan: Plan) -> RoundTrips | None:
     design = plan.design
+    if design.round_trips is None:
+        return None
     seconds = {pair: design.round_trips.between(*pair) for pair in combinations(design.regions, 2)}
     return RoundTrips(seconds) if seconds else None

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from functools import cached_property
+from typing import Any
 
 from .base import BaseNumbers
 lazy from ....consensus import RaftElection
@@ -21,7 +22,8 @@ class FailureNumbers(BaseNumbers):
         """The plan's election or else etcd's, with timeouts between the shortest and twice that, in seconds."""
         election = self._plan.design.election or RaftElection.etcd(3)
         shortest = float(election.spans[0][0])
-        return replace(election, tick=0.0, timeout=(shortest, 2 * shortest))
+        timeout: Any = shortest, 2 * shortest  # the constructor gives this range to each member
+        return replace(election, tick=0.0, timeout=timeout)
 
     @cached_property
     def election_timeout(self) -> float:

@@ -54,5 +54,7 @@ class LatencyNumbers(BaseNumbers):
     def network(self) -> RoundTrips:
         """The round trips between the regions. Those within a region take no time."""
         design = self._plan.design
+        if design.round_trips is None:
+            return RoundTrips({}, within=0)
         pairs = combinations(design.regions, 2)
         return RoundTrips({pair: design.round_trips.between(*pair) for pair in pairs}, within=0)

@@ -17,5 +17,5 @@ class LoadTestNumbers(BaseNumbers):
     def worked_answer(self) -> Any:
         """The answer that the lesson works through. An example gets the sample test, and never the reader's."""
         if self._is_example and isinstance(self._answer, LoadTests):
-            return self._plan.load_tests(shipped(SAMPLE_TEST))
+            return self._plan.load_tests(str(shipped(SAMPLE_TEST)))
         return self._answer
