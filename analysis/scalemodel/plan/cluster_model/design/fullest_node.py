@@ -36,16 +36,33 @@ def fullest_data_share(design: Design) -> float:
     Each region keeps the total of its replicas. With other nodes, the fullest still exceeds its share of the keys by
     the listed factor, because a wide partition is not split.
     """
+    if _holds_equal_loads(design):  # the plan's data follows the tokens, and other data fills each node to its Load
+        regions = zip(_regional_shares(design), load_factors(design), strict=True)
+        highest = max(max(shares.max(), shares.mean() * factor) for shares, factor in regions)
+        return float(highest) / mean_load_factor(design)
     if not has_listed_bytes(design) and len(design._load_factors) < 2:
         return fullest(design.tables)
     shares = zip(_fullest_shares(design), load_factors(design), strict=True)
     return float(max(share * factor for share, factor in shares)) / mean_load_factor(design)
 
 
+def _holds_equal_loads(design: Design) -> bool:
+    """Return whether the listed nodes all have the same `Load`, which exceeds the plan's data."""
+    listing = design.listing
+    if listing is None or not design.listed or design.placing.hosted:
+        return False
+    return bool(design._load_factors) and not listing._has_uneven_bytes
+
+
+def _regional_shares(design: Design) -> list[Floats]:
+    """Return the shares of the plan's data that the tokens give to the nodes of each region."""
+    tables = design.tables
+    return [tables.held[tables.nodes.region == i] / tables.held.sum() for i in range(len(design.held))]
+
+
 def _fullest_shares(design: Design) -> Iterator[float]:
     """Yield the share of the plan's data that is on the fullest node of each region."""
-    tables = design.tables
-    regional_shares = [tables.held[tables.nodes.region == i] / tables.held.sum() for i in range(len(design.held))]
+    regional_shares = _regional_shares(design)
     listing = design.listing
     if listing is None or not has_listed_bytes(design):
         yield from (shares.max() for shares in regional_shares)
