@@ -338,7 +338,7 @@ def is_what_keys_show(placement, replicas, spread):
             patch.setattr("scalemodel.placement.placement.SAMPLE_SIZE", 1000)
         shares = placement.ownership(replicas, spread)
     assert shares.sum() == pytest.approx(1, rel=1e-12)
-    lists = placement.replicas(HASHES, replicas, spread, hashed=True)
+    lists = placement.replicas(HASHES, replicas, placement._measured_spread(spread), hashed=True)  # Cassandra's racks
     held = np.bincount(lists.ravel(), minlength=len(shares)) / len(HASHES)
     chance = np.minimum(replicas * shares, 1)  # that a key is on the node
     samples = 1 / len(HASHES) + (0 if placement.owns_exactly(replicas, spread) else 1 / SAMPLE_SIZE)
