@@ -200,6 +200,15 @@ def test_other_status_is_named_as_unused(log, tmp_path, odd_value, source):
     assert cache.simulate(trace, "lru", SIZE).miss_ratio == pytest.approx(plain_misses(log))
 
 
+@pytest.mark.parametrize("source", ["frame", "parquet"])
+def test_binary_status_is_named_as_unused(log, tmp_path, source):
+    frame = log.assign(status=b"\xff\x01")
+    frame.to_parquet(tmp_path / "log.parquet")
+    with pytest.warns(UserWarning, match="'status' is not used.*binary data"):
+        trace = Trace(frame) if source == "frame" else Trace.read(tmp_path / "log.parquet")
+    assert cache.simulate(trace, "lru", SIZE).miss_ratio == pytest.approx(plain_misses(log))
+
+
 def test_empty_status_does_not_make_an_http_log(log):
     assert not Trace(log.assign(status=np.nan)).origin.is_http
 
