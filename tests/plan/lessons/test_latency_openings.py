@@ -10,8 +10,8 @@ from paths import ROOT
 from scalemodel import Plan, read_plan
 from scalemodel.latency import Exponential, LogNormal
 from scalemodel.plan import Lesson
+from scalemodel.plan.lessons.context import LessonContext
 from scalemodel.plan.lessons.framing import framing_of
-from scalemodel.plan.lessons.framing.base import LessonContext
 from scalemodel.plan.questions.tail_latency.idle import IdleHedge
 from scalemodel.replication import compare_replicas
 from scalemodel.resilience import SpeculativeReads

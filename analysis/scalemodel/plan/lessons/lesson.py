@@ -16,14 +16,14 @@ from ..parameters import PLAN_NUMBERS, parameter_text, with_parameters
 from ..plan import Plan
 from ..questions.answer.result import Result
 from ..wording.text import joined, sentence
+from .context import LessonContext
 from .examples import example_plan
 from .first_cell import read_first_cell
 from .framing import framing_of
-from .framing.base import Framing, LessonContext
+from .framing.base import Framing
 from .notices import cluster_text, no_cache_text, overload_text, remedy_text, what_if_text, without_idle_what_if
 from .numbers import Numbers
 from .openings import stated
-from .openings.base import OpeningContext
 from .origins import EXAMPLE, FIRST_CELL, number_and_origin, origins_in_log, sources_text
 from .replica_options import replica_options
 from .unsuited import why_unsuited
@@ -203,8 +203,8 @@ class Lesson:
             A result for the `numbers` of the lesson: a `VnodeTarget`, a `CacheTarget`, a comparison of replicas, the
             evaluation of `plan`, a forecast, load tests, or a part of `answer`.
         """
-        result = stated(result, OpeningContext(self.plan, self.own_plan, self.numbers, self.subject, self.is_example))
         context = LessonContext(self.plan, self.answer, self.subject, self.is_example, self.own_plan, self.numbers)
+        result = stated(result, context)
         framing = framing_of(result, context)
         text = joined(framing.before, result.markdown, framing.after)
         self._show_answer(text, framing)

@@ -1,7 +1,8 @@
 """What a lesson adds to the answer of a model, which knows nothing of the reader's plan."""
 
 from ....display import Stated
-from .base import Framing, LessonContext
+from ..context import LessonContext
+from .base import Framing
 from .caches import cache_framing
 from .latency import hedge_framing, levels_framing
 from .placement import vnodes_framing

@@ -1,17 +1,6 @@
-"""What a framing is made from, and what it holds."""
+"""What a framing holds."""
 
-from typing import Any, NamedTuple
-
-
-class LessonContext(NamedTuple):
-    """The fields of a `Lesson` to which a result is related."""
-
-    plan: Any
-    answer: Any
-    subject: str
-    is_example: bool
-    own_plan: Any = None
-    numbers: Any = None
+from typing import NamedTuple
 
 
 class Framing(NamedTuple):

@@ -1,7 +1,8 @@
 """How the size for a hit ratio relates to the writes and expiries of a plan."""
 
 from ....display import format_share
-from .base import Framing, LessonContext
+from ..context import LessonContext
+from .base import Framing
 lazy from ...cache_target import CacheTarget
 lazy from ...questions.cache_size import CacheSize
 

@@ -1,6 +1,7 @@
 """How the latency of idle replicas relates to the reads of a plan."""
 
-from .base import Framing, LessonContext
+from ..context import LessonContext
+from .base import Framing
 
 
 def hedge_framing(context: LessonContext) -> Framing:

@@ -1,6 +1,7 @@
 """How the vnodes of a random ring relate to the store of a plan."""
 
-from .base import Framing, LessonContext
+from ..context import LessonContext
+from .base import Framing
 
 RING_SCHEMES = ("cassandra", "ring", "ketama")
 

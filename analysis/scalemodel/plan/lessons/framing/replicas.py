@@ -1,8 +1,9 @@
 """What the lessons on availability and on replicas add to their first answers."""
 
 from ....display import format_share
+from ..context import LessonContext
 from ..numbers.replicas import REGION_DOWN
-from .base import Framing, LessonContext
+from .base import Framing
 
 QUORUM_STORES = ("cassandra", "scylladb")
 

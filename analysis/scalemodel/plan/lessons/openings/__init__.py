@@ -2,7 +2,7 @@
 
 from ....display import Shown, Stated
 from ...evaluation.cluster_evaluation import Evaluation
-from .base import OpeningContext
+from ..context import LessonContext
 from .forecasts import forecast_opening
 from .load_tests import load_test_opening
 from .replicas import ChosenDesign
@@ -13,7 +13,7 @@ lazy from ...questions.forecast import Forecast
 lazy from ...questions.load_tests import LoadTests
 
 
-def stated(result: Shown, context: OpeningContext) -> Stated:
+def stated(result: Shown, context: LessonContext) -> Stated:
     """Return a result that can open a notebook."""
     match result:
         case Stated():

@@ -7,7 +7,7 @@ lazy from matplotlib.axes import Axes
 
 from ....display import Stated
 from ...wording.text import counted
-from .base import OpeningContext
+from ..context import LessonContext
 from .charts import lowered
 lazy from ...portfolio.portfolio import Portfolio
 lazy from ...questions.forecast import Forecast
@@ -17,7 +17,7 @@ BUDGET_SCALE = 0.8
 """The heights of the charts, as shares of their usual ones."""
 
 
-def forecast_opening(answer: Forecast, context: OpeningContext) -> Stated:
+def forecast_opening(answer: Forecast, context: LessonContext) -> Stated:
     """Return the opening for all plans of the first cell."""
     portfolio = context.numbers.portfolio
     if portfolio is None:

@@ -7,12 +7,12 @@ lazy from matplotlib.axes import Axes
 
 from ....display import Stated, axes, format_count
 from ...wording.text import joined
-from .base import OpeningContext
+from ..context import LessonContext
 lazy from ...questions.load_tests import LoadTests
 lazy from ...questions.load_tests.measured_node import FittedNode
 
 
-def load_test_opening(answer: LoadTests, context: OpeningContext) -> Stated:
+def load_test_opening(answer: LoadTests, context: LessonContext) -> Stated:
     """Return the opening for the reader's plan, else for the reader's test, and else for the example's test."""
     if context.is_example and answer.found is not None:
         return ThroughputOfTest(answer.found)

@@ -14,7 +14,7 @@ from ...evaluation.estimates.estimate_wording import keys_to_state
 from ...evaluation.verdict import Verdict
 from ...plan import Plan
 from ...wording.text import joined, listed
-from .base import OpeningContext
+from ..context import LessonContext
 from .charts import lowered
 lazy from ...evaluation.system_evaluation import SystemEvaluation
 
@@ -62,7 +62,7 @@ class SystemVerdict(Stated):
     """The bottleneck of a system, and whether it meets its targets."""
 
     evaluation: SystemEvaluation
-    context: OpeningContext
+    context: LessonContext
 
     @property
     def markdown(self) -> str:
