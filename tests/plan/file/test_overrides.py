@@ -10,7 +10,7 @@ from paths import ROOT
 from scalemodel.cli import main
 from scalemodel.cli.plan_values import value_to_set
 from scalemodel.plan import read_plan
-from scalemodel.plan.report.page import source
+from scalemodel.plan.evaluation.report_file import source
 
 TEXT = """system = "cassandra"
 workload = { rate = 25_000, peak = 2 }

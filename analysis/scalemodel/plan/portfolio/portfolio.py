@@ -21,8 +21,10 @@ from . import wording
 from .analysis import ORDER_COLUMNS, PortfolioAnalysis, analysis_of
 from .chart import draw
 from .selection import PlanSource, distinct_plans
-lazy from ..report.page import check_report_path, render_page, source
-lazy from ..report.sections import member_section, picture
+lazy from ..._pages.page import picture
+lazy from ..evaluation.report_file import check_report_path, source
+lazy from ..report.page import render_page
+lazy from ..report.sections import member_section
 
 
 @dataclass(frozen=True, eq=False, repr=False)

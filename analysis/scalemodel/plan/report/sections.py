@@ -1,14 +1,13 @@
 """The sections of a report: each answer with its status and its action."""
 
-from base64 import b64encode
 from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
-lazy import matplotlib.pyplot as plt
 lazy import pandas as pd
 
+from ..._pages.page import picture
 from ...display import format_bytes, format_share
 from ...errors import InputError
 from ..evaluation.display.resource_use import ResourceUse
@@ -25,7 +24,6 @@ from ..wording.note import summary_texts
 from ..wording.text import counted, joined, listed, per_year
 from .actions import Action, answer_action, competes, own_change, repeats_sizing
 from .plan_keys import names_key, with_keys, without_keys
-lazy from .as_svg import as_svg
 
 Ask = Callable[[str], Result]
 """Answers a question about the plan by its name."""
@@ -231,10 +229,3 @@ def resources_section(uses: ResourceUse) -> ReportSection:
     is_over_limit = any(use.binding and use.utilisation > use.limit for use in uses.uses)
     status = Status.MISSED if is_over_limit else Status.QUIET
     return ReportSection(question, uses.title, frame=uses.in_words, picture=chart, name="resources", status=status)
-
-
-def picture(ax: Any) -> str:
-    """Return a drawing as a data URL, and close its figure."""
-    svg = as_svg(ax.figure)
-    plt.close(ax.figure)
-    return f"data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}"
