@@ -1,9 +1,11 @@
 """Which notebooks pytest finds in a folder, and what the marks of a cell tell nbval. A refresh follows both."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from fnmatch import fnmatch
 from pathlib import Path
 from typing import Any
+
+from ...errors import InputError
 
 SKIPPED_FOLDERS = (".*", "*.egg", "_darcs", "build", "CVS", "dist", "node_modules", "venv", "{arch}")
 """The default of pytest's `norecursedirs`."""
@@ -14,6 +16,20 @@ ENVIRONMENT_FILES = ("pyvenv.cfg", "conda-meta/history")
 SKIP_MARKS = frozenset({"nbval-skip"})
 RAISING_MARKS = frozenset({"nbval-raises-exception", "raises-exception"})
 IGNORING_MARKS = frozenset({"nbval-ignore-output", "pytest-validate-ignore-output"})
+
+
+def notebooks_in(paths: Iterable[Path]) -> list[Path]:
+    """Return the named notebooks and those below the named folders, each once."""
+    notebooks = dict[Path, Path]()
+    for path in paths:
+        found = notebooks_below(path) if path.is_dir() else [path]
+        if not found:
+            raise InputError(
+                f"{path} contains no notebooks: name a folder with .ipynb files, or a plan to write them for"
+            )
+        for notebook in found:
+            notebooks.setdefault(notebook.resolve(), notebook)
+    return list(notebooks.values())
 
 
 def notebooks_below(folder: Path) -> list[Path]:
