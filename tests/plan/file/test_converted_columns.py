@@ -4,6 +4,7 @@ import pandas as pd
 import pytest
 
 from scalemodel import Plan, latency
+from scalemodel.errors import InputError
 
 SAMPLES = pd.Series([150.0, 200.0, 250.0], name="latency_ms")
 PERCENTILES = pd.Series({0.5: 20, 0.99: 250}, name="latency_ms")
@@ -15,35 +16,22 @@ def holds(column):
     return plan.replace(latency={"read": column}).evaluate().holds
 
 
+@pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize(
-    ("column", "reading"),
+    "column",
     [
-        (SAMPLES, "0.2 means 200 µs"),
-        (SAMPLES.rename("latency_us"), "0.2 means 200 ns"),
-        (PERCENTILES, "0.02 means 20 µs"),
-        (PERCENTILES * 10, "0.2 means 200 µs"),
+        pd.Series([0.2, 0.4, 0.9], name="write_ms"),
+        pd.Series({0.5: 0.4, 0.99: 3.0}, name="write_ms"),
+        pd.Series([0.4] * 9 + [1.5, 2.5], name="write_ms").value_counts(),
     ],
 )
-def test_a_divided_column_is_read_with_a_warning(column, reading):
-    with pytest.warns(UserWarning, match=f"'{column.name}'.* {reading}") as caught:
-        assert holds(column / 1000)
-    assert [warning.filename for warning in caught] == [__file__]
+def test_a_fast_store_is_read_in_milliseconds_without_a_warning(column):
+    assert latency.kth_of(1, [column]).quantile(0.5) == pytest.approx(0.0004)
 
 
-@pytest.mark.parametrize("column", [SAMPLES, PERCENTILES])
-def test_each_column_is_warned_about_once(column):
-    with pytest.warns(UserWarning, match="is read in the unit of its name") as caught:
-        results = [latency.kth_of(1, [column.rename(name) / 1000]) for name in ["read_ms", "write_ms"] * 3]
-    assert [str(warning.message).split()[0] for warning in caught] == ["'read_ms'", "'write_ms'"]
-    assert len({result.quantile(0.5) for result in results}) == 1
-    with pytest.warns(UserWarning, match="'write_ms'"):
-        latency.kth_of(1, [column.rename("write_ms") / 900])
-
-
-def test_counted_values_are_judged_by_the_median_of_the_requests():
-    counts = (pd.Series([200.0] * 9 + [1500.0, 2500.0], name="latency_ms") / 1000).value_counts()
-    with pytest.warns(UserWarning, match="means 200 µs"):
-        latency.kth_of(1, [counts])
+def test_a_divided_column_of_a_fast_store_is_refused():
+    with pytest.raises(InputError, match="may be in seconds already"):
+        holds(pd.Series([1.0, 1.5, 4.0], name="write_ms") / 1000)
 
 
 @pytest.mark.parametrize("column", [SAMPLES, PERCENTILES])
