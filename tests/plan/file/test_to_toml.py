@@ -341,6 +341,47 @@ def test_nothing_is_overwritten(name, tmp_path):
     assert contents(tmp_path) == {name: b"mine"}
 
 
+@pytest.mark.parametrize("line_ending", [b"\n", b"\r\n"])
+def test_the_same_plan_can_be_saved_again(line_ending, tmp_path):
+    path = small(workload={"history": traffic()}).to_toml(tmp_path / "saved.toml")
+    for file in tmp_path.iterdir():
+        file.write_bytes(line_ending.join(file.read_bytes().splitlines()) + line_ending)
+    before = contents(tmp_path)
+    assert small(workload={"history": traffic()}).to_toml(path) == path
+    assert contents(tmp_path) == before
+
+
+@pytest.mark.parametrize("name", ["saved.toml", "saved_history.csv"])
+def test_a_missing_file_is_written_beside_an_equal_one(name, tmp_path):
+    plan = small(workload={"history": traffic()})
+    path = plan.to_toml(tmp_path / "saved.toml")
+    before = contents(tmp_path)
+    (tmp_path / name).unlink()
+    plan.to_toml(path)
+    assert contents(tmp_path) == before
+
+
+def test_another_plan_or_history_is_never_overwritten(tmp_path):
+    plan = small(workload={"history": traffic()})
+    path = plan.to_toml(tmp_path / "saved.toml")
+    before = contents(tmp_path)
+    for name, change in {"saved.toml": {"nodes": 30}, "saved_history.csv": {"history": 2 * traffic()}}.items():
+        with pytest.raises(FileExistsError, match=name):
+            plan.replace(**change).to_toml(path)
+        assert contents(tmp_path) == before
+
+
+def test_an_error_keeps_the_equal_files_that_existed(tmp_path, monkeypatch):
+    plan = small(workload={"history": traffic()})
+    path = plan.to_toml(tmp_path / "saved.toml")
+    path.unlink()
+    before = contents(tmp_path)
+    monkeypatch.setattr("scalemodel.plan.file.descriptions.saving._agree", lambda *plans: False)
+    with pytest.raises(InputError, match="another verdict"):
+        plan.to_toml(path)
+    assert contents(tmp_path) == before
+
+
 def test_a_full_disk_leaves_no_file(tmp_path):
     plan = small(workload={"history": traffic()})
     with fails_to_write(tmp_path / "saved_history.csv", size=1000):
