@@ -102,7 +102,7 @@ def _stated_round_trips(value: Any) -> RoundTrips | float:
     if isinstance(value, RoundTrips):
         return RoundTrips(_read_pairs(value.pairs, floats_are_seconds=True), value.within)
     if _check.is_frame(value):
-        return RoundTrips(_pairs_of_frame(value))
+        return RoundTrips(pairs_of_frame(value))
     value = _check.labelled(value)
     if not isinstance(value, Mapping):
         if isinstance(value, Iterable) and not isinstance(value, str):
@@ -128,7 +128,7 @@ def _read_pairs(pairs: Mapping[Any, Any], *, floats_are_seconds: bool = False) -
     return {(a, b): time or seconds.get((b, a), 0.0) for (a, b), time in seconds.items()}
 
 
-def _pairs_of_frame(frame: pd.DataFrame) -> Pairs:
+def pairs_of_frame(frame: pd.DataFrame) -> Pairs:
     """Read a matrix, which may have empty cells, or a table with two regions and their round trip in each row."""
     if not _check.has_row_numbers(frame) or frame.empty:
         return _pairs_of_matrix(frame)

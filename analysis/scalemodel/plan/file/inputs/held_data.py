@@ -33,6 +33,7 @@ from ..tables.observed import SAMPLED_KINDS
 from .normalise import QUANTILES
 from .origin import SortedLog, flat_keys
 lazy from ....measured import CpuCost
+lazy from ....replication.comparison.regions import pairs_of_frame
 lazy from ....workload.columns import Columns
 lazy from ....workload.roles import named_fields
 lazy from ....workload.table_columns import frame_columns
@@ -111,6 +112,8 @@ def _held_value(value: Any, path: tuple[str, ...]) -> Any:
         return _trace(value, key)
     if name == "from":
         return _nodes(value, key)
+    if name == "round_trips" and _check.is_frame(value):
+        return _round_trips(value)
     if isinstance(value, Latency) or {"latency", "election"} & set(path[-2:]):
         return _latency(latency_of(value, key), key)
     if _check.is_frame(value):
@@ -129,6 +132,12 @@ def _held_value(value: Any, path: tuple[str, ...]) -> Any:
     if is_place_key and len(set(items)) < len(items):
         raise InputError(f"{key} repeats a name: pass x.value_counts() for the nodes of each, or x.unique()")
     return items
+
+
+def _round_trips(frame: pd.DataFrame) -> list[dict[str, Any]]:
+    """Return a frame of round trips as a file lists them. A 0 from a region to itself is an empty cell."""
+    pairs = pairs_of_frame(frame)
+    return [{"between": [a, b], "seconds": float(time)} for (a, b), time in pairs.items() if time or a != b]
 
 
 class _CountedRows(io.StringIO):

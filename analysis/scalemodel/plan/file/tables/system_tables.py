@@ -166,7 +166,8 @@ class SystemTables(StrictTable):
     def _trips(self) -> dict[frozenset[str], float]:
         """The stated round trips, and the known ones between the other regions."""
         trips = {frozenset(trip["between"]): trip["seconds"] for trip in default_round_trips(self.regions)}
-        return trips | {frozenset(trip.between): trip.seconds for trip in self.round_trips}
+        stated_trips = sorted(self.round_trips, key=lambda trip: trip.seconds)  # the slower direction counts
+        return trips | {frozenset(trip.between): trip.seconds for trip in stated_trips}
 
     @property
     def _regions(self) -> Regions:
