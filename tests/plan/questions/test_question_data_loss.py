@@ -187,6 +187,44 @@ def test_asynchronous_replication_gets_a_warning():
     assert not any(said in reason for reason in waits.data_loss().reasons)
 
 
+REGIONS = {"regions": ["us-east-1", "us-west-2", "eu-west-1"]}
+
+
+@pytest.mark.parametrize(
+    ("system", "writes", "layout", "failure"),
+    [
+        ("postgresql", 1, {}, "1 node"),  # a commit waits for no standby
+        ("postgresql", 1, REGIONS | {"zones": 1}, "1 node"),
+        ("postgresql", 2, {}, "2 nodes or a region"),  # synchronous_standby_names = 'ANY 1 (...)'
+        ("postgresql", 2, {"zones": 1}, "2 nodes or a zone"),
+        ("postgresql", 2, REGIONS | {"zones": 1}, "2 nodes"),
+        ("kafka", 1, {}, "1 node"),  # acks=1
+        ("cassandra", "ONE", {}, "1 node"),
+        ("cassandra", "QUORUM", {}, "2 nodes or a region"),
+        ("cassandra", "QUORUM", {"nodes": 6, "zones": 2}, "2 nodes or a zone"),  # a rack has two of the replicas
+        ("cassandra", "LOCAL_QUORUM", REGIONS | {"nodes": 9}, "2 nodes or a region"),
+        ("cassandra", "EACH_QUORUM", REGIONS | {"nodes": 9}, "6 nodes"),
+    ],
+)
+def test_the_headline_names_the_smallest_failure_that_loses_acknowledged_writes(system, writes, layout, failure):
+    nodes = {"nodes": 3, "zones": 3, "capacity": 9000} | layout
+    plan = Plan.of(system=system, workload={"rate": 100}, cluster=nodes, consistency={"writes": writes})
+    assert plan.data_loss().decision.startswith(f"The failure of {failure} can lose acknowledged writes. ")
+
+
+@pytest.mark.parametrize(
+    ("min_in_sync", "zones", "failure"), [(1, 3, "1 node"), (2, 3, "2 nodes"), (2, 2, "2 nodes or a zone")]
+)
+def test_kafka_acknowledges_with_fewer_copies_while_replicas_lag(min_in_sync, zones, failure):
+    """With acks=all, a write waits for the replicas in sync, which can shrink to min.insync.replicas."""
+    nodes = {"nodes": 6, "zones": zones, "capacity": 9000}
+    plan = Plan.of(system="kafka", workload={"rate": 100}, cluster=nodes, placement={"min_in_sync": min_in_sync})
+    assert plan.data_loss().decision.startswith(
+        "The failure of 3 nodes or a region can lose acknowledged writes, "
+        f"and so can that of {failure} while replicas lag. "
+    )
+
+
 def test_replicas_in_different_zones_are_lost_less_often():
     """Of 30 nodes, any 3 may hold a key, or one of 10 in each of 3 zones: 4,060 sets or 1,000."""
     for zones, sets in ((1, 4060), (3, 1000)):
