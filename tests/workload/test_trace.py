@@ -358,6 +358,11 @@ def test_the_ids_of_a_trace_are_read_only():
             copy.ids[0] = 99
 
 
+def test_the_title_counts_the_requests_and_objects():
+    assert Trace(["a", "a", "a"]).title == "Trace: 3 requests for 1 object"
+    assert Trace(["a", "b", "a"]).title == "Trace: 3 requests for 2 objects"
+
+
 def test_describe_reports_trace_statistics():
     trace = Trace([1, 2, 1, 3, 1, 2], sizes=[5, 7, 5, 1, 5, 7], times=[0, 1, 2, 3, 4, 5], ttls=[9, 9, 9, 0, 9, 9])
     told = trace.describe()
