@@ -14,7 +14,7 @@ from .policy import Policy, Retries
 
 
 class Contended(NamedTuple):
-    """Means over the runs."""
+    """The write attempts and the time until all clients have written a row, as means over the runs."""
 
     writes: float
     """The number of write attempts until every client has succeeded once."""
