@@ -1,6 +1,9 @@
 """The partitions of a consumer that also gets direct calls.
 
-Partitions are dealt in turn to the threads of all nodes, or to their workers if threads have no limit.
+Partitions are dealt in turn to the threads of all nodes, or to their workers if threads have no limit. A message
+holds its partition during its wait for a worker and its calls. The utilisation is that of the reader with the most
+partitions.
+
 A direct call takes any free worker, so it sees an ordinary service. A message waits for the reader of its partition,
 which may be busy with earlier messages or with a direct call. This is a queue with non-preemptive priority.
 """

@@ -3,6 +3,9 @@
 The nodes of a consumer read the nearest cluster of their queue, and get equal shares of its messages even if their
 calls take longer in one region. If they also get direct calls, the messages of a queue without partitions fill up the
 least busy regions first.
+
+Each region is tried as the one that fails. Its clients split evenly if several regions are equally near, or if the
+round trips are unknown. The loss of a node or a zone is tried in every region.
 """
 
 from collections.abc import Collection

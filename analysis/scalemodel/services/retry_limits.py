@@ -2,6 +2,10 @@
 
 Budgets and breakers are the default ones of `scalemodel.resilience`, with one client process per 100 calls/s, as in a
 cluster's plan. The sources of their rules are in that package.
+
+Threads and pools limit the open calls, also behind a service without a timeout, because its callers keep waiting. After
+an outage, the model starts from the share of the capacity that these calls fill. A queue's consumer takes a message
+only when it is free, so its backlog causes no timeouts.
 """
 
 import math

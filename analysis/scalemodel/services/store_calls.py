@@ -1,4 +1,7 @@
-"""The calls to a store with its own rules. Its model knows only their rate, so the network gives it a queue."""
+"""The calls to a store with its own rules. Its model knows only their rate, so the network gives it a queue.
+
+That queue has `capacity × latency` workers.
+"""
 
 import math
 

@@ -1,4 +1,9 @@
-"""A network with users, whose rates and response times determine each other. A simulation finds both."""
+"""A network with users, whose rates and response times determine each other. A simulation finds both.
+
+Users slow down with the components that they wait for, so they saturate these components but do not overload them.
+They can overload a consumer, a serverless store, or a component that cannot serve them even when they give up after a
+timeout. The utilisation of workers follows from the simulated rates.
+"""
 
 import math
 from bisect import bisect_left

@@ -1,6 +1,11 @@
 """Which objects a log gives no size, although a cache stores them.
 
 A miss has no size in many logs, so a key that is requested once never has one. Such keys are what fills an LRU cache.
+They get the mean size, as does a page that has only 304s or HEADs. There are two exceptions:
+
+- With a status such as 204 or 301, a response of 0 bytes is an empty object. So is a 200 of 0 bytes, unless the log
+  omits the sizes of misses. A log omits them if most of its pages with a size lack that size in their first 200.
+- In a log with writes and with the sizes of reads, a key that is never written is absent, and takes no space.
 """
 
 import numpy as np

@@ -1,4 +1,14 @@
-"""How planned figures by month go on after their last row. All figures are logarithms, one for each month in a row."""
+"""How planned figures by month go on after their last row. All figures are logarithms, one for each month in a row.
+
+The growth is that of the first year. With less than a year ahead, it is the median growth per quarter in the last 13
+rows, or the lasting rise ahead if that is more. So a past launch or a sale does not set it.
+
+One or two months that are over 10% above or below those around them are a season, if they are in the last 12 rows. At
+the end of the file, they set neither the growth nor the later level, unless `_ends_with_launch` holds.
+
+A rise and a fall of over 10% in the last 12 or 13 rows, each over several months, are a season too. Each later year
+repeats their shape. With less than a year ahead, the growth is then that over these rows.
+"""
 
 from typing import NamedTuple
 
