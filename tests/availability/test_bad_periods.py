@@ -7,7 +7,14 @@ import pytest
 from reference.bad_periods import all_states, drawn_states
 
 from scalemodel._base.bad_periods import down_counts
-from scalemodel.availability import Failures, Maintenance, key_downtimes, partition_unavailability, unavailability
+from scalemodel.availability import (
+    Failures,
+    Maintenance,
+    key_downtimes,
+    partition_unavailability,
+    system_failures,
+    unavailability,
+)
 from scalemodel.errors import InputError
 from scalemodel.placement import HashRing, neighbours
 from scalemodel.quorum import Node, choose, majority
@@ -102,12 +109,48 @@ def test_the_reported_sampling_error_covers_the_real_one(replicas, zones, failur
     assert max(sample.relative_error for sample in samples) < 0.1
 
 
-def test_many_shared_zones_are_sampled():
-    topology = Topology.grid(30, zones=15)
-    result = majority_down(topology, Failures(0.05, overdispersion=1), samples=8000)
-    assert result.both == pytest.approx(down_counts((2,) * 15, 0.05, 1.0)[15:].sum(), rel=4 * result.relative_error)
+@pytest.mark.parametrize("zones", [15, 40])
+def test_a_majority_is_exact_in_any_number_of_zones(zones):
+    result = majority_down(Topology.grid(2 * zones, zones=zones), Failures(0.05, overdispersion=1), method="exact")
+    assert result.both == pytest.approx(down_counts((2,) * zones, 0.05, 1.0)[zones:].sum(), rel=1e-12, abs=0)
+
+
+def test_many_zones_that_span_two_gates_are_sampled():
+    names = [f"{side}{zone}" for side in "ab" for zone in range(15)]
+    topology = Topology(names, places={"zone": [name[1:] for name in names]})
+    nodes = [Node(name) for name in names]
+    either_side = choose(15, nodes[:15]) + choose(15, nodes[15:])
+    result = unavailability(either_side, topology, Failures(0.05, overdispersion=1), samples=8000)
+    both_sides_up = (1 - 2 * 0.05 + 2 * 0.05**2) ** 15
+    assert result.both == pytest.approx(1 - 2 * 0.95**15 + both_sides_up, rel=4 * result.relative_error)
     with pytest.raises(InputError, match="at most 14 zones"):
-        majority_down(topology, USUAL, method="exact")
+        unavailability(either_side, topology, USUAL, method="exact")
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_summing_zone_by_zone_equals_the_list_of_all_periods(seed, monkeypatch):
+    rng = np.random.default_rng(seed)
+    places = [(region, zone, rng.integers(2)) for region in "xyz" for zone in "12" for _ in range(rng.integers(1, 4))]
+    levels = {
+        level: [str(place[:depth]) for place in places] for depth, level in enumerate(["region", "zone", "rack"], 1)
+    }
+    names = [f"{place[0]}{i}" for i, place in enumerate(places)]
+    nodes = [Node(name) for name in names]
+    groups = [[node for node in nodes if node.name[0] == region] for region in "xyz"] if seed % 2 else [nodes]
+    system = tuple(
+        choose(len(groups) // 2 + 1, [choose(int(rng.integers(1, len(group) + 1)), group) for group in groups])
+        for _ in range(2)
+    )
+    down = dict(zip(names, rng.choice([1e-4, 0.02, 0.4], len(names)), strict=True))
+    failures = Failures(down, rack=0.01, zone=1e-3, region=1e-4, overdispersion=2)
+
+    def probabilities():
+        result = unavailability(system, Topology(names, places=levels), failures, lost=names[: seed % 3])
+        return [result.read, result.write, result.both, result.either]
+
+    zone_by_zone = probabilities()
+    monkeypatch.setattr(system_failures, "joint_tails_over_periods", lambda *_: None)
+    assert zone_by_zone == pytest.approx(probabilities(), rel=1e-12, abs=0)
 
 
 @pytest.mark.parametrize(("nodes", "zones", "spread"), [(7, 1, None), (8, 2, None), (9, 3, "zone"), (24, 3, None)])
