@@ -212,6 +212,12 @@ def test_the_headline_names_the_smallest_failure_that_loses_acknowledged_writes(
     assert plan.data_loss().decision.startswith(f"The failure of {failure} can lose acknowledged writes. ")
 
 
+def test_dynamodb_keeps_acknowledged_writes_through_a_zone_failure():
+    """A write waits for two of three replicas, which are in different zones."""
+    plan = Plan.of(system="dynamodb", workload={"rate": 100})
+    assert "The failure of 2 nodes or a region can lose acknowledged writes. " in plan.data_loss().decision
+
+
 @pytest.mark.parametrize(
     ("min_in_sync", "zones", "failure"), [(1, 3, "1 node"), (2, 3, "2 nodes"), (2, 2, "2 nodes or a zone")]
 )
