@@ -63,7 +63,7 @@ def test_the_full_text_has_the_reasons_that_the_short_one_counts(twelve):
 
 def test_a_row_has_the_price_of_its_choice(three):
     cells = cells_of(three)
-    assert [row["writes lost with"] for row in cells.values()] == ["1 region", "1 node", "3 nodes"]
+    assert [row["writes lost with"] for row in cells.values()] == ["2 nodes or a region", "1 node", "3 nodes"]
     assert [row["stale reads"] == "never" for row in cells.values()] == [True, False, True]
     assert cells["global"]["read p99"] == "80 ms"
 
@@ -80,14 +80,13 @@ def test_the_answer_explains_its_choice_and_its_cells(three):
     assert smaller_one.title.endswith("because cheaper ones put more writes at risk")
     legend = legend_of(three._distinct)
     assert "The cost covers nodes and traffic." in legend
-    assert "lost with 1 region are also lost with 2 nodes" in legend  # a quorum of three replicas
 
 
 def test_the_chart_marks_each_option_that_loses_writes_with_a_node_or_a_zone(twelve):
     labels = [" ".join(label.get_text().split()) for label in twelve.plot().get_yticklabels()]
     plt.close("all")
     cells = [row["writes lost with"] for row in cells_of(twelve).values()]
-    assert ["can lose writes" in label for label in labels] == [cell in ("1 node", "1 zone") for cell in cells]
+    assert ["can lose writes" in label for label in labels] == [cell == "1 node" or "zone" in cell for cell in cells]
     assert any("fails, can lose writes" in label for label in labels)
 
 

@@ -17,7 +17,7 @@ from ...display import PALETTE, axes, format_time
 from ...units import minutes, ms
 from .ranking import MIN_DOWNTIME_MINUTES, closest_design, cost_rank, shown_downtime, slower_p99
 from .targets import DesignTargets, Row
-from .wording import level_text, placement_text, zones_differ
+from .wording import design_name
 
 MAX_NAMED_DESIGNS = 24
 
@@ -46,8 +46,7 @@ def plot_frontier(rows: Sequence[Row], targets: DesignTargets, ax: Axes | None) 
     styles = [_style(row, _COLOURS[copies.index(row["copies"]) % len(_COLOURS)]) for row in named]
     best = closest if closest["holds"] and targets.are_stated else None
     labels = [
-        f"{letter}: {placement_text(row, 'replica', with_zones=zones_differ(rows))} at {level_text(row)}"
-        + (" (best)" if row is best else "")
+        f"{letter}: {design_name(row, rows)}" + (" (best)" if row is best else "")
         for letter, row in zip(ascii_uppercase, named, strict=False)
     ]
     _draw_legend(ax, labels, styles, has_hollow=not all(row["strict"] for row in named), has_beaten=bool(beaten))

@@ -106,7 +106,8 @@ def compare_replicas(
     ReplicaComparison
         A notebook shows the answer and the main rows. `title` is the answer in one line, and `best` its row, or None if
         no design meets the targets. `to_frame()` has all designs and figures, ``query("survives_region")`` some of
-        them, and `plot()` draws the frontier. The result is true if it has a best design.
+        them, `plot()` draws the frontier, and ``report(path)`` writes a page. The result is true if it has a best
+        design.
 
     Raises
     ------
@@ -203,6 +204,10 @@ def compare_replicas(
         send_to=send_to,
         with_coordinator=with_coordinator,
         spread=spread,
+        replica_latencies={
+            side: (float(latency.quantile(0.5)), float(latency.quantile(0.99)))
+            for side, latency in (("read", reads), ("write", writes))
+        },
     )
     return ReplicaComparison(tuple(rows), checked_targets, assumptions)
 

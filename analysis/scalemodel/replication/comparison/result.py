@@ -2,6 +2,7 @@
 
 import sys
 from dataclasses import dataclass
+from pathlib import Path
 from textwrap import fill
 
 lazy import pandas as pd
@@ -12,6 +13,10 @@ from . import wording
 from .ranking import closest_design, rows_to_show
 from .targets import DesignTargets, Row
 from .wording import TEXT_WIDTH
+lazy from ..._io.files import write_whole
+lazy from ..._pages.comparison import ComparisonPage
+lazy from ..._pages.page import check_page_path, picture
+lazy from . import page_wording
 lazy from .chart import plot_frontier
 
 
@@ -20,7 +25,8 @@ class ReplicaComparison(Shown):
     """Replication factors, placements and consistency levels, with their latency, staleness, downtime and cost.
 
     `compare_replicas` returns it. A notebook shows the answer, and up to twelve designs. `to_frame` has all designs and
-    all figures, and `plot` draws them. The result is true if a design meets the targets, so a test can assert it.
+    all figures, `plot` draws them, and `report` writes a page. The result is true if a design meets the targets, so a
+    test can assert it.
     """
 
     _rows: tuple[Row, ...]
@@ -111,6 +117,38 @@ class ReplicaComparison(Shown):
             The axes to draw on. By default, the plot has a new figure.
         """
         return plot_frontier(self._rows, self._targets, ax)
+
+    def report(self, path: str | Path) -> Path:
+        """Write a self-contained HTML page that prints on one or two A4 sheets, and return its path.
+
+        It has the best design, what that gives up, why each other design of the table loses, the table, the chart and
+        the assumptions.
+
+        Parameters
+        ----------
+        path : str or Path
+            The HTML file. Its folder must exist. Only an earlier report or an empty file is replaced.
+        """
+        path = Path(path)
+        check_page_path(path)
+        shown = self._shown_rows
+        legend, model_note = self.notes
+        page = ComparisonPage(
+            title="Replicas and consistency levels compared",
+            decision=[f"{self.title}."],
+            is_confirmed=bool(self),
+            tradeoffs=list(page_wording.tradeoffs(shown, self._rows)) if self else [],
+            reasons_heading=f"Why the other designs {'lose' if self else 'fail'}",
+            reasons=list(page_wording.reasons(shown, self._rows, self._targets)),
+            table=pd.DataFrame(self._short_table),
+            best_row=0 if self else None,
+            legend=legend,
+            chart=picture(self.plot()),
+            chart_description="the downtime of each design against its p99",
+            assumptions=[*page_wording.inputs(self._targets, self._assumptions), model_note],
+        )
+        write_whole(path, page.html())
+        return path
 
     @property
     def _shown_rows(self) -> list[Row]:

@@ -26,6 +26,7 @@ class Assumptions(NamedTuple):
     send_to: str
     with_coordinator: bool
     spread: str
+    replica_latencies: Mapping[str, tuple[float, float]] = frozendict()  # the p50 and p99 of a read and a write
 
 
 def level_text(row: Row) -> str:
@@ -50,6 +51,11 @@ def placement_text(row: Row, noun: str = "", *, with_zones: bool) -> str:
     return " ".join(words)
 
 
+def design_name(row: Row, rows: Sequence[Row]) -> str:
+    """Name one of some designs, such as "3 replicas at QUORUM"."""
+    return f"{placement_text(row, 'replica', with_zones=zones_differ(rows))} at {level_text(row)}"
+
+
 def downtime_text(row: Row) -> str:
     """Write the downtime of a design in one year."""
     is_tiny = row["downtime_min"] < MIN_DOWNTIME_MINUTES
@@ -63,7 +69,7 @@ def _while_down(lost: Lost) -> str:
 def title(rows: Sequence[Row], targets: DesignTargets) -> str:
     """Return the answer in one line."""
     row = closest_design(rows, targets)
-    name = f"{placement_text(row, 'replica', with_zones=zones_differ(rows))} at {level_text(row)}"
+    name = design_name(row, rows)
     if row["holds"] or not targets.are_stated:
         if targets.are_stated:
             opening = "Cheapest within the targets"
@@ -72,13 +78,17 @@ def title(rows: Sequence[Row], targets: DesignTargets) -> str:
         read_p99, write_p99 = (format_time(row[f"{side}_p99_ms"] * ms) for side in ("read", "write"))
         figures = f"p99 {read_p99} for reads and {write_p99} for writes, down {downtime_text(row)} per year"
         return "; ".join(filter(None, [f"{opening}: {name}", figures, _risks_text(row, rows)]))
-    reasons = " and ".join(_miss_text(row, key, targets) for key in row["misses"].split(", "))
-    return f"No design meets the targets. Closest: {name}, which {reasons}"
+    return f"No design meets the targets. Closest: {name}, which {misses_text(row, targets)}"
+
+
+def misses_text(row: Row, targets: DesignTargets) -> str:
+    """Say how a design misses its targets, as a predicate."""
+    return " and ".join(_miss_text(row, key, targets) for key in row["misses"].split(", "))
 
 
 def _risks_text(row: Row, rows: Sequence[Row]) -> str:
     """Say what a design gives up. If every design has one region, none could survive its loss, so that is no choice."""
-    risks = [] if row["strict"] else [f"{_stale_cell(row)} of reads are stale"]
+    risks = [] if row["strict"] else [f"{stale_cell(row)} of reads are stale"]
     part = row["writes_lost_with"]
     if part in ("node", "zone") or (part == "region" and any(other["regions"] > 1 for other in rows)):
         risks.append(f"acknowledged writes can be lost with a {part}")
@@ -111,7 +121,7 @@ def short_table(shown: Sequence[Row], targets: DesignTargets, *, with_zones: boo
     }
     for side, percentile in sorted(latencies):
         columns[f"{side} p{100 * percentile:g} (ms)"] = [_latency_cell(row, side, percentile, lost) for row in shown]
-    columns["stale reads"] = [_stale_cell(row) for row in shown]
+    columns["stale reads"] = [stale_cell(row) for row in shown]
     columns["down per year"] = [downtime_text(row) for row in shown]
     if targets.are_stated:
         columns["missed targets"] = [row["misses"].replace("_", " ") or "none" for row in shown]
@@ -127,7 +137,8 @@ def _milliseconds(value: float) -> str:
     return f"{value:,.0f}" if round(value, 6) >= 9.95 else f"{round(value, 6):.2g}"
 
 
-def _stale_cell(row: Row) -> str:
+def stale_cell(row: Row) -> str:
+    """Write the share of a design's reads that can be stale."""
     if row["strict"]:
         return "never"
     return f"up to {format_share(row['stale_share'])}" if row["stale_share"] >= 1e-5 else "under 0.001%"

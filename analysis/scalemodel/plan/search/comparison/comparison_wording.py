@@ -36,6 +36,7 @@ from ...cluster_model.wording.notes import crowded_zone, split_text
 from ...cluster_model.wording.wording import ClusterWording
 from ...evaluation.display.wording import keys_text
 from ...evaluation.figures import headroom_text
+from ...file.tables.timeline import MONTH
 from ...forecasting.calendar import duration
 from ...forecasting.wording import runs_out
 from ...wording.text import counted, joined, listed, per_year, sentence
@@ -89,12 +90,13 @@ def title_text(passing: Sequence[EvaluatedOption], skipped_count: int, *, outlas
     pays_for_safety = any(_saves_by_risking_writes(option, best) for option in passing)
     drawbacks = ["put more writes at risk"] * pays_for_safety + ["run out sooner"] * outlasts_cheaper
     unconfirmed = best.decision.unconfirmed
+    shortfall = _shortfall_clause(best)
     subject = f"{name} {UNCONFIRMED_PASS}. It" if unconfirmed else name
     meets = "may pass" if unconfirmed else "meets all targets"
     meet = "may pass" if unconfirmed else "meet all targets"
     if best.cost is None or any(option.cost is None for option in passing):
         claim = "is the best" if drawbacks else "has the fewest nodes"
-        return f"{subject} {claim} of the options that {meet} (a cost is unknown){skipped}"
+        return f"{subject} {claim} of the options that {meet} (a cost is unknown){shortfall}{skipped}"
     rank = f"{'cheapest' if len(passing) > 1 else 'only'} option that {meets}"
     if drawbacks:
         rank = f"best option that {meets}"
@@ -102,7 +104,25 @@ def title_text(passing: Sequence[EvaluatedOption], skipped_count: int, *, outlas
         rank = f"safest of the cheapest options that {meet}"
     cost = with_caveats(per_year(best.cost, best.decision.words.currency), best.bill)
     reason = f", because cheaper ones {' or '.join(drawbacks)}" if drawbacks else ""
-    return f"{subject} is the {rank}, at {cost}{reason}{skipped}"
+    return f"{subject} is the {rank}, at {cost}{reason}{shortfall}{skipped}"
+
+
+def _shortfall_clause(option: EvaluatedOption) -> str:
+    """Say that an option which passes today does not last until the horizon. Empty if it does."""
+    decision = option.decision
+    if decision.lasts_horizon:
+        return ""
+    if option.months * MONTH >= decision.horizon:  # the median lasts, but the horizon is judged with a confidence
+        return f", but it may not last {decision.period(decision.horizon)}"
+    return f", but it lasts {f'only {duration(option.months)}' if option.months >= 1 else 'less than a month'}"
+
+
+def lifetime_text(option: EvaluatedOption) -> str:
+    """Say when an option runs out, if that is before the horizon."""
+    decision = option.decision
+    if decision.lasts_horizon:
+        return ""
+    return f"{runs_out_text(option)} The horizon is {decision.period(decision.horizon)}."
 
 
 def pass_clause(option: EvaluatedOption) -> str:
@@ -267,21 +287,31 @@ def unsafe_level_text(plan_guarantees: dict[str, Guarantees], passing: Sequence[
     return f"With any of them, {LOST_WRITES}."
 
 
-def offer_texts(passing: Sequence[EvaluatedOption], max_gains: int | None = None) -> Iterator[str]:
-    """Describe each option after the best. Its gains begin with those that no cheaper option has."""
+def gains_over_best(passing: Sequence[EvaluatedOption]) -> Iterator[list[str]]:
+    """Yield the gains of each option after the best. They begin with those that no cheaper option has."""
     known_gains = set[str]()
-    names_machines = hides_machines(passing)
     for option in passing[1:]:
         is_saving = _saves_by_risking_writes(option, passing[0])
         gains = [] if is_saving else sorted(_gains(option, passing[0]), key=known_gains.__contains__)
         known_gains.update(gains)
-        yield _offer_text(option, passing[0], gains[:max_gains], hardware_text(option) if names_machines else "")
+        yield gains
 
 
-def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[str], hardware: str) -> str:
+def offer_texts(passing: Sequence[EvaluatedOption], max_gains: int | None = None) -> Iterator[str]:
+    """Describe each option after the best, with its first gains."""
+    names_machines = hides_machines(passing)
+    for option, gains in zip(passing[1:], gains_over_best(passing), strict=True):
+        yield _offer_text(option, passing[0], gains, max_gains, hardware_text(option) if names_machines else "")
+
+
+def _offer_text(
+    option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[str], max_gains: int | None, hardware: str
+) -> str:
     """Describe the cost of an option against the best one, its gains, and each of its clear drawbacks."""
     drawbacks = [advantage.loss for advantage in (*_advantages(best, option), *_better_figures(best, option))]
-    drawback_clause = f", but {listed(drawbacks)}" if drawbacks else ""
+    shown_gains = gains[:max_gains]
+    is_only_worse = not shown_gains and best.cost is not None and option.cost is not None and is_cheaper(best, option)
+    drawback_clause = f", {'and' if is_only_worse else 'but'} {listed(drawbacks)}" if drawbacks else ""
     if option.cost is None or best.cost is None:
         cost_clause = "may also pass (not confirmed)" if option.decision.unconfirmed else "also meets all targets"
     elif costs_the_same(option, best):
@@ -289,7 +319,9 @@ def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[
     else:
         difference = per_year(abs(option.cost - best.cost), option.decision.words.currency)
         cost_clause = f"costs {difference} {'less' if option.cost < best.cost else 'more'}"
-    gain_clause = f" and offers {listed(gains) if gains else 'no clear gain'}" if gains or not drawbacks else ""
+    gain_clause = f" and offers {listed(shown_gains)}" if shown_gains else ""
+    if not gains and not drawbacks:
+        gain_clause = " and offers no clear gain"
     name = joined(f'"{option.name}"', hardware and f"({hardware})")
     return f"{name} {cost_clause}{gain_clause}{drawback_clause}."
 

@@ -3,7 +3,7 @@
 import math
 import textwrap
 from collections.abc import Callable, Iterator, Sequence
-from itertools import product, zip_longest
+from itertools import zip_longest
 from typing import NamedTuple
 
 from ...._base.terminal import COLUMN_GAP, WIDTH
@@ -85,7 +85,9 @@ def columns_of(options: Sequence[EvaluatedOption]) -> list[Column]:
     if any(option.figures.stores for option in options):
         levels = _levels(options)
         columns.append(column("stale\nreads", stale_text))
-        columns.append(column("writes\nlost\nwith", lambda option: _lost_writes_text(option, levels)))
+        lost = column("writes\nlost\nwith", lambda option: _lost_writes_text(option, levels))
+        narrow = column(lost.head, lambda option: _lost_writes_text(option, levels, separator=", "))
+        columns.append(lost._replace(narrow=narrow))
     columns += [extra._replace(is_optional=True) for extra in _optional_columns(options) if extra.differs]
     verdicts = list(map(verdict_entry, options))
     marks = [verdict._replace(text="") if verdict.mark == UNCONFIRMED_MARK else verdict for verdict in verdicts]
@@ -156,29 +158,15 @@ def _weakest_store(option: EvaluatedOption) -> Guarantees:
     return min(stores, key=lambda store: (store.min_durable_levels, store.min_write_copies, store.write_copies))
 
 
-def _lost_writes_text(option: EvaluatedOption, levels: Sequence[str]) -> str:
-    """Write the smallest single failure that can lose a write of some store, or else the fewest failed nodes."""
+def _lost_writes_text(option: EvaluatedOption, levels: Sequence[str], separator: str = " or a ") -> str:
+    """Write the fewest failed nodes that can lose a write of some store, and the zone or region that can too."""
     if not option.figures.stores:
         return ""
     weakest = _weakest_store(option)
     if 0 < weakest.min_durable_levels < len(levels):
-        return counted(1, levels[weakest.min_durable_levels])
+        return f"{counted(weakest.min_write_copies, 'node')}{separator}{levels[weakest.min_durable_levels]}"
     nodes = counted(weakest.write_copies, "node")
     return f"{weakest.min_write_copies}–{nodes}" if weakest.min_write_copies < weakest.write_copies else nodes
-
-
-def _lost_writes_legend(options: Sequence[EvaluatedOption]) -> str:
-    """Say how a loss with a zone or a region compares to one with several nodes, if the table has both."""
-    texts = {option: _lost_writes_text(option, _levels(options)) for option in options if option.has_figures}
-    levels = [level for level in LEVELS[1:] if counted(1, level) in texts.values()]
-    if not levels or not any(text.endswith("nodes") for text in texts.values()):
-        return ""
-    cells = [counted(1, level) for level in levels]
-    copies = sorted({_weakest_store(option).min_write_copies for option, text in texts.items() if text in cells})
-    return (
-        f"Writes that are lost with {listed(cells, 'or')} are also lost with {listed(map(str, copies), 'or')} nodes. "
-        f"If a row names 2 or more nodes, its writes survive a {listed(levels, 'or')} failure."
-    )
 
 
 def legend_of(options: Sequence[EvaluatedOption]) -> str:
@@ -196,7 +184,6 @@ def legend_of(options: Sequence[EvaluatedOption]) -> str:
     ages = {age for option in options if option.has_figures for age in option.stale_ages}
     if ages:
         sentences.append(f"A stale read misses a write that is {listed(map(format_time, sorted(ages)), 'or')} old.")
-    sentences.append(_lost_writes_legend(options))
     if any(option.decision.unconfirmed for option in options):
         sentences.append(f"{UNCONFIRMED_MARK} marks a pass that is not confirmed: an assumed default can reverse it.")
     if any(option.decision.is_only_beyond_bound for option in options):
@@ -222,11 +209,24 @@ def table_text(options: Sequence[EvaluatedOption]) -> tuple[str, str]:
     """
     all_columns = columns_of(options)
     choices = labellings(options)
-    for labels, (columns, gap) in product(choices, _narrowing(all_columns)):
-        if labels.width + _width(columns, gap) <= WIDTH:
-            return _laid_out(columns, labels), _equal_text(all_columns, columns)
+    for labels in choices:
+        own_columns = _beside(labels, all_columns)
+        for columns, gap in _narrowing(own_columns):
+            if labels.width + _width(columns, gap) <= WIDTH:
+                return _laid_out(columns, labels), _equal_text(own_columns, columns)
+    all_columns = _beside(choices[0], all_columns)
     columns = next(columns for columns, gap in _narrowing(all_columns, drops_optional=True) if _fits(columns, gap))
     return _laid_out(columns, choices[0]), _equal_text(all_columns, columns)
+
+
+def _beside(labels: RowLabels, columns: Sequence[Column]) -> list[Column]:
+    """Return the columns that do not repeat the labels, as that of the nodes does if the nodes are varied."""
+    texts = [text for _, text in sorted(item for rows in labels.groups.values() for item in rows.items())]
+    return [
+        column
+        for column in columns
+        if column.label != labels.head or [text.replace(",", "") for text in column.texts] != texts
+    ]
 
 
 def _narrowing(all_columns: Sequence[Column], *, drops_optional: bool = False) -> Iterator[tuple[list[Column], int]]:
