@@ -22,12 +22,12 @@ def notebooks_in(paths: Iterable[Path]) -> list[Path]:
     """Return the named notebooks and those below the named folders, each once."""
     notebooks = dict[Path, Path]()
     for path in paths:
-        found = notebooks_below(path) if path.is_dir() else [path]
-        if not found:
+        named_notebooks = notebooks_below(path) if path.is_dir() else [path]
+        if not named_notebooks:
             raise InputError(
                 f"{path} contains no notebooks: name a folder with .ipynb files, or a plan to write them for"
             )
-        for notebook in found:
+        for notebook in named_notebooks:
             notebooks.setdefault(notebook.resolve(), notebook)
     return list(notebooks.values())
 
