@@ -111,10 +111,11 @@ class Correlated(Delegating):
         return f"correlated {self.part.description}"
 
     def _conditional_tails(self, t: Floats, values: Values, left: bool = False) -> tuple[Floats, Floats]:
-        below, above = self.part._tails(t, left)
         if self.factor not in values:
-            return below, above
-        normal_score = np.where(above < 0.5, -scipy.special.ndtri(above), scipy.special.ndtri(below))
+            return self.part._tails(t, left)
+        times, positions = np.unique(t, return_inverse=True)  # each time recurs for every value of the factor
+        below, above = self.part._tails(times, left)
+        normal_score = np.where(above < 0.5, -scipy.special.ndtri(above), scipy.special.ndtri(below))[positions]
         z = (normal_score - math.sqrt(self.correlation) * values[self.factor]) / math.sqrt(1 - self.correlation)
         return scipy.special.ndtr(z), scipy.special.ndtr(-z)
 
