@@ -89,11 +89,13 @@ def read_columns(source: Any, dates: str | None, known_nodes: Collection[str]) -
     table = _as_table(cells, separator, dates)
     start_name = names["start"]
     to_seconds = time_reader(table, start_name) if len(cells) else np.asarray
+    start_and_end = list(table.blocks(times=[start_name, names["end"]]))
 
     def seconds(role: str) -> pd.Series:
         if role not in names:
             return pd.Series(np.nan, cells.index)
-        values = np.concatenate([[], *(block[names[role]] for block in table.blocks(times=[names[role]]))])
+        blocks = start_and_end if role in ("start", "end") else table.blocks(times=[names[role]])
+        values = np.concatenate([[], *(block[names[role]] for block in blocks)])
         convert = time_reader(table, names[role]) if table.examples(names[role]) else to_seconds
         return pd.Series(convert(values), cells.index)
 
