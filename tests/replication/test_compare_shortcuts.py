@@ -2,7 +2,9 @@
 
 from itertools import product
 from statistics import fmean
+from types import SimpleNamespace
 
+import numpy as np
 import pandas as pd
 import pytest
 
@@ -32,7 +34,23 @@ def test_each_percentile_is_the_maximum_over_all_clients_and_outages(replicas, l
 
     shortened = table()
     monkeypatch.setattr(figures, "_possibly_slowest", lambda stores, _: stores)
+    monkeypatch.setattr(figures.DesignFigures, "_upper_bounds", lambda *_: np.array([np.inf]))
     pd.testing.assert_frame_equal(shortened, table(), rtol=1e-9)
+
+
+@pytest.mark.parametrize("with_coordinator", [True, False])
+@pytest.mark.parametrize("level", ["ONE", "QUORUM", "EACH_QUORUM"])
+@pytest.mark.parametrize("side", ["read", "write"])
+def test_no_percentile_exceeds_the_bound_by_which_a_client_is_left_out(side, level, with_coordinator):
+    topology = Topology.grid(9, regions=list("abc"), round_trips=RoundTrips(TRIPS, within=0.0))
+    options = {"reads": level, "writes": level, "write": REPLICA, "ack": Constant(0.0), "response": REPLICA}
+    down = {"a": 1} if level == "EACH_QUORUM" else {"a": 3}
+    store = Cassandra(topology, dict.fromkeys("abc", 3), "a", **options, with_coordinator=with_coordinator, down=down)
+    designs = figures.DesignFigures(
+        topology, tuple("abc"), REPLICA, REPLICA, None, SimpleNamespace(latencies={}), "closest", with_coordinator
+    )
+    excess = designs._upper_bounds(store, side, level) - designs._quantiles_of(store, side)
+    assert -1e-9 < excess.min() < 50 * ms
 
 
 @pytest.mark.parametrize(
