@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
+from .._base.array_cache import array_cache
 from .._base.arrays import Bools, Ints
 from .routes import refuses, serve
 from .tables import Cluster, Route
@@ -18,9 +19,14 @@ def failures_survived(cluster: Cluster, routes: Sequence[Route], domain: Ints | 
 
     `domain` has the site of each node. By default, single nodes fail.
     """
-    without = cluster._without_nodes if domain is None else cluster.without
-    if domain is None:
-        domain = np.arange(len(cluster.nodes))
+    return _failures_survived(cluster, tuple(routes), None if domain is None else tuple(domain.tolist()))
+
+
+@array_cache(maxsize=64)
+def _failures_survived(cluster: Cluster, routes: tuple[Route, ...], sites: tuple[int, ...] | None) -> int:
+    """Count once for all designs that share their tables, such as those with other caches or machines."""
+    without = cluster._without_nodes if sites is None else cluster.without
+    domain = np.arange(len(cluster.nodes)) if sites is None else np.array(sites)
     domain_count = len(np.unique(domain))
     if cluster.shards.copies is not None:  # any other node takes over, without the data
         return domain_count - 1
