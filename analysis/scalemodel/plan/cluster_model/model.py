@@ -230,7 +230,7 @@ class ClusterModel(MeasuredCluster):
         """Return the fewest nodes that meet all targets except the cost, or None if no number does."""
         design = self.design
         knob = self.nodes_knob(allowed)
-        fewest = least_value(self, knob, knob.settles)
+        fewest = least_value(self, knob, _disk_before_load(knob.settles))
         is_between_steps = allowed is None and design.nodes % design.step and design.nodes >= min_valid_size(design)
         if is_between_steps and design.nodes < (fewest or math.inf) and holds(self, knob.settles):
             return design.nodes
@@ -242,7 +242,8 @@ class ClusterModel(MeasuredCluster):
         if nodes is None:
             return None
         sized_model = self.with_nodes(nodes)
-        return sized_model if allowed is not None else turn_back(sized_model, sized_model, without_cost(self))
+        targets = _disk_before_load(without_cost(self))
+        return sized_model if allowed is not None else turn_back(sized_model, sized_model, targets)
 
     def spare(self, floor: Self) -> Iterator[Knob[Self]]:
         """Propose fewer nodes for each region, where regions differ. A cluster that grew keeps the nodes it had."""
@@ -368,6 +369,11 @@ class ClusterModel(MeasuredCluster):
     def resized(self, original: Self) -> Change:
         """Return the plan keys for the nodes, if they differ from those of the original."""
         return resized(original.design, self.design)
+
+
+def _disk_before_load(targets: Sequence[Target]) -> list[Target]:
+    """Order the targets of a search for a size. Full disks rule a size out without its load in each failure."""
+    return sorted(targets, key=lambda target: target.metric.name not in ("tolerate", "disk"))
 
 
 def has_bounded_capacity(model: CapacityModel) -> bool:
