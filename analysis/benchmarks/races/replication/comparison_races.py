@@ -5,7 +5,7 @@ from functools import cache
 from typing import Any
 
 import numpy as np
-from harness.race import Race
+from harness.race import Race, timing
 
 from scalemodel._base.arrays import Floats
 from scalemodel.replication import compare_replicas
@@ -55,8 +55,16 @@ def races() -> list[Race]:
             agree,
             60,
             len(PEER_DESIGNS),
-        )
+        ),
+        timing("replication designs for eight regions", eight_regions),
     ]
+
+
+def eight_regions() -> Any:
+    """Compare the default designs for round trips that all differ."""
+    pairs = list(itertools.combinations("abcdefgh", 2))
+    trips = np.random.default_rng(0).choice(np.arange(10, 250), len(pairs), replace=False) * ms
+    return compare_replicas({"p50": "1 ms", "p99": "8 ms"}, round_trips=dict(zip(pairs, trips, strict=True)))
 
 
 def simulated_rows(reads: Floats, writes: Floats) -> list[list[float]]:
