@@ -37,6 +37,7 @@ def test_the_page_explains_each_option(tmp_path):
     load, targets, *_ = page.lists["Assumptions"]
     assert "4.5k requests/s" in load
     assert "70%" in targets
+    assert "tolerated" not in targets
     assert [source.partition(";")[0] for source in page.sources] == ["data:image/svg+xml"]
 
 

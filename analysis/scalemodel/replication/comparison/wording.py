@@ -97,7 +97,10 @@ def _risks_text(row: Row, rows: Sequence[Row]) -> str:
 
 def _miss_text(row: Row, key: str, targets: DesignTargets) -> str:
     if key == "availability":
-        return f"is down {downtime_text(row)} per year (target {format_time(targets.allowed_minutes * minutes)})"
+        downtime, allowed = downtime_text(row), format_time(targets.allowed_minutes * minutes)
+        if downtime == allowed:
+            return f"is down slightly more than the target of {allowed} per year"
+        return f"is down {downtime} per year (target {allowed})"
     if key == "tolerate":
         return f"stops with {_while_down(targets.tolerate)}"
     if key == "stale_reads":

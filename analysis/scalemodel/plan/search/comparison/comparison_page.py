@@ -4,10 +4,12 @@ from collections.abc import Iterator, Sequence
 
 from ....display import format_count
 from ...cluster_model.model import ClusterModel
+from ...file.inputs.differences import value_text
 from ...forecasting.outlook import growing
 from ...wording.text import joined, listed
 from .comparison_wording import (
     failure_details,
+    failure_text,
     gains_over_best,
     lifetime_text,
     lost_write_notes,
@@ -19,6 +21,9 @@ MAX_OPTIONS_ON_PAGE = 12
 """With more options, the page would need a third sheet."""
 
 MAX_GAINS_ON_PAGE = 3
+
+QUORUM_METRICS = ("tolerate", "without_quorum")
+"""Their targets follow from the tolerated failure."""
 
 
 def options_on_page(options: Sequence[EvaluatedOption], best: EvaluatedOption | None) -> list[EvaluatedOption]:
@@ -62,6 +67,8 @@ def _forgone_texts(passing: Sequence[EvaluatedOption]) -> Iterator[str]:
 
 def whole_failure_text(option: EvaluatedOption) -> str:
     """Say which target an option misses, why, and what would repair it."""
+    if not isinstance(option.decision.planned, ClusterModel):  # its details would repeat the short sentence
+        return failure_text(option)
     return joined(short_failure_text(option), failure_details(option), option.note)
 
 
@@ -72,7 +79,9 @@ def requirement_texts(option: EvaluatedOption) -> Iterator[str]:
     if isinstance(model, ClusterModel) or not any(request.users for request in decision.planned.system.requests):
         peak_rate = model.rate * model.demand.peak
         yield f"The load is {format_count(model.rate)} requests/s ({format_count(peak_rate)} at peak)."
-    if targets := dict.fromkeys(decision.words.target(check.target) for check in decision.shown_checks):
-        failures = dict.fromkeys(check.situation.when for check in decision.shown_checks if check.situation.lost)
-        failure_clause = f" They also apply {listed(failures, 'or')}." if failures else ""
-        yield f"Targets: {'; '.join(targets)}.{failure_clause}"
+    limits = (target for target in decision.planned.targets if target.metric.name not in QUORUM_METRICS)
+    texts = list(dict.fromkeys(map(decision.words.target, limits)))
+    if tolerated := option.plan.value("targets.tolerate"):
+        texts.append(f"tolerated failure: {value_text(tolerated)}")
+    if texts:
+        yield f"Targets: {'; '.join(texts)}."
