@@ -41,7 +41,7 @@ class LoggedRates(NamedTuple):
 def logged_rates(states: DownStates, fleet: Fleet, lengths: Floats, period: float) -> LoggedRates:
     """Return the rates of a fleet, given its replay and the lengths of its outages."""
     # By state and zone, the share of the time that no level accounts for.
-    unshared = np.ones(states.down.shape)
+    unshared = np.ones_like(states.down, np.float64)
     rates = {"common": 0.0, "region": 0.0, "zone": 0.0}
     for level, domains in _levels(fleet):
         replays, sizes = [], []
@@ -109,7 +109,7 @@ def _by_chance(replicas: int, node: float) -> float:
 
 def _mean_total(states: DownStates, unshared: Floats, counts: Ints) -> float:
     """Return the sum of a count over the zones, averaged over the time. Only its `unshared` part counts."""
-    return float(states.shares @ (counts * unshared).sum(axis=1))
+    return float(np.einsum("s,sz,sz->", states.shares, np.broadcast_to(counts, unshared.shape), unshared))
 
 
 def _own_downtime(states: DownStates, unshared: Floats, period: float) -> tuple[float, float]:
