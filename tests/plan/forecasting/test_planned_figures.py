@@ -191,6 +191,31 @@ def test_a_busy_last_quarter_of_orders_is_no_growth():
     assert budget([*[100] * 9, 120, 150, 180], months_ahead=2, name="orders").workload.growth == 0
 
 
+@pytest.mark.parametrize("months_ahead", [6, 11])
+def test_a_rise_of_orders_that_began_before_the_last_quarter_is_growth(months_ahead):
+    figures = 100 * 1.05 ** np.maximum(np.arange(12) - 6, 0)
+    assert budget(figures, months_ahead=months_ahead, name="orders").workload.growth == pytest.approx(1.05**5 - 1)
+
+
+@pytest.mark.parametrize(
+    "figures",
+    [
+        [100, 180, 100],
+        [100, 180, 100, 100],
+        [100, 100, 100, 180],
+        [100, 130, 180, 100],
+        [100, 100, 130, 180, 100],
+        [100, 100, 100, 130, 180],
+        [*[100] * 8, 130, 180, 100, 100],
+    ],
+)
+def test_a_sale_in_a_short_budget_sets_neither_the_growth_nor_the_later_level(figures):
+    plan = budget(figures, months_ahead=len(figures) - 1, name="orders")
+    later_peaks = peaks_of(plan, len(figures) + 12)[len(figures) :]
+    assert plan.workload.growth == 0
+    assert (later_peaks.min(), np.median(later_peaks)) == pytest.approx((10_000, 10_000))
+
+
 @pytest.mark.parametrize(("name", "is_guessed"), [("orders", True), ("orders per month", False), ("customers", False)])
 def test_the_summary_says_how_a_column_was_read_if_that_is_a_guess(name, is_guessed):
     text = " ".join(str(planned(FINANCE.rename(name)).forecast()).split())

@@ -66,7 +66,7 @@ def later_years(logs: Floats, months_ahead: int, *, is_level: bool = False) -> L
     if months_ahead < 12 and has_season:
         change = _yearly_change(last_year)
     elif months_ahead < 12:
-        lasting_level = usual[-1] if is_level else usual[-QUARTER:].min()  # orders can rise towards a busy December
+        lasting_level = usual[-1] if is_level else _lasting_level(usual)
         change = _change_of_short_budget(last_year, lasting_level - usual[today])
     elif months_ahead == 12 and offsets[-1]:
         change = usual[-1] - usual[today]
@@ -91,20 +91,29 @@ def _unusual_offsets(logs: Floats) -> Floats:
     if len(logs) < NEARBY_MONTHS - 1:  # no three other rows can outvote a month
         return offsets
     rows = np.arange(len(logs))
-    usual_step = np.median(np.diff(logs))
+    usual_step = _usual_step(logs)
     for row in range(len(logs)):
         start = max(min(row - NEARBY_MONTHS // 2, len(logs) - NEARBY_MONTHS), 0)
         nearby = rows[start : start + NEARBY_MONTHS]
         others = nearby[nearby != row]
         is_centred = 2 * row == nearby[0] + nearby[-1]  # the median then lies on any steady rise or fall
-        slope = usual_step if is_centred else np.median(np.diff(logs[others]) / np.diff(others))
+        slopes = np.diff(logs[others]) / np.diff(others)
+        slope = usual_step if is_centred or len(slopes) < 3 else np.median(slopes)  # one of two can be unusual
         offsets[row] = logs[row] - np.median(logs[nearby] - slope * (nearby - row))
-    # The slope at an end can be that of a season. So an end must also lie outside the rows beyond its neighbour.
+    # The slope at an end can be that of a season. So its rows must also lie outside those beyond their neighbour.
     without_growth = logs - usual_step * rows
-    for end, inner in ((0, without_growth[2:NEARBY_MONTHS]), (-1, without_growth[-NEARBY_MONTHS:-2])):
-        distances = without_growth[end] - inner
-        offsets[end] = np.clip(offsets[end], min(distances.max(), 0), max(distances.min(), 0))
+    for end_rows in (rows[:NEARBY_MONTHS], rows[::-1][:NEARBY_MONTHS]):
+        for place, row in enumerate(end_rows[:2]):
+            distances = without_growth[row] - without_growth[end_rows[place + 2 :]]
+            offsets[row] = np.clip(offsets[row], min(distances.max(), 0), max(distances.min(), 0))
     return np.where(np.abs(offsets) > MIN_UNUSUAL_OFFSET, offsets, 0.0)
+
+
+def _usual_step(logs: Floats) -> float:
+    """Return the median step. In a few rows, two busy months can make most steps, so it is then at most their mean."""
+    steps = np.diff(logs)
+    median = float(np.quantile(steps, 0.5, method="lower"))
+    return median if len(logs) >= NEARBY_MONTHS else min(median, max(float(steps.mean()), 0.0))
 
 
 def _ends_with_launch(offsets: Floats, *, is_level: bool) -> bool:
@@ -136,11 +145,25 @@ def _yearly_change(logs: Floats) -> float:
     return float(12 * steps.mean())
 
 
+def _lasting_level(usual: Floats) -> float:
+    """Return the last level without a rise towards a busy December. A rise from before the last quarter goes on.
+
+    Examples
+    --------
+    >>> [_lasting_level(np.array(logs)) for logs in ([0, 0, 2, 4, 6], [0, 2, 4, 6, 8])]
+    [2.0, 8.0]
+    """
+    last_quarter = usual[-QUARTER:]
+    earlier_step = np.diff(usual[:-QUARTER])[-1:].max(initial=0)
+    return float((last_quarter + earlier_step * np.arange(len(last_quarter))[::-1]).min())
+
+
 def _change_of_short_budget(usual: Floats, rise_ahead: float) -> float:
     """Return the median change per year, which no past launch decides, or the rise ahead if that is more."""
     rows = usual[:-1] if len(usual) > 2 else usual
     span = min(QUARTER, len(rows) - 1)
     median = np.median(rows[span:] - rows[:-span]) * 12 / span
     change = float(max(median, rise_ahead))
-    may_have_season = np.count_nonzero(np.diff(usual).round(9) < 0) > 1  # the median may then be its rising half
+    # The median can be the rising half of a season, which a few rows need not show by more than one fall.
+    may_have_season = len(usual) < NEARBY_MONTHS or np.count_nonzero(np.diff(usual).round(9) < 0) > 1
     return min(change, _yearly_change(usual)) if may_have_season else change
