@@ -96,6 +96,12 @@ def test_a_saved_purge_warns_that_the_file_has_the_listed_size(tmp_path):
     assert fullest(read_plan(plan.replace(data="90 GiB").to_toml(tmp_path / "grown.toml"))) == pytest.approx(90)
 
 
+@pytest.mark.parametrize("data", [None, "100 GiB"])
+def test_a_plan_that_is_saved_with_more_replicas_keeps_the_listed_size(tmp_path, data):
+    plan = plan_of(status(tmp_path, [400] * 6, "?"), data).replace(replicas=6)
+    assert fullest(read_plan(plan.to_toml(tmp_path / "six.toml"))) == pytest.approx(800)
+
+
 def test_a_stated_size_that_equals_the_load_is_no_assumption(tmp_path):
     assert not any("listed Load" in note for note in plan_of(status(tmp_path, [400] * 6), "800 GiB").notes)
 
@@ -115,6 +121,23 @@ def test_a_size_that_a_user_sets_overrides_the_load_of_a_store_in_a_system(tmp_p
     assert (len(size_notes(plan)), size_notes(purged)) == (1, [])
     with pytest.warns(UserWarning, match="a listed Load outranks"):
         purged.to_toml(tmp_path / "purged.toml")
+
+
+@pytest.mark.parametrize("data", [{}, {"data": "100 GiB"}, {"data": "800 GiB"}])
+@pytest.mark.parametrize("regions", [("dc1",), REGIONS])
+def test_the_load_of_a_store_in_a_system_is_rescaled_for_other_replicas(tmp_path, regions, data):
+    store = {"system": "cassandra", "from": str(status(tmp_path, [400] * 6, "?", regions=regions)), "capacity": 9000}
+    plan = SystemPlan.of(
+        {
+            "requests": {"get": {"rate": 300, "service": "web"}},
+            "services": {"web": {"nodes": 3, "capacity": 9000, "latency": "2 ms", "calls": ["db"]}},
+            "stores": {"db": store | data | {"disk": "2 TB", "replicas": 3 * len(regions)}},
+        }
+    )
+    doubled = plan.replace(**{"db.replicas": 6 * len(regions)})
+    restored = doubled.replace(**{"db.replicas": 3 * len(regions)})
+    plans = plan, doubled, doubled.replace(**{"web.nodes": 6}), restored
+    assert [fullest(one.system.parts["db"].rules) for one in plans] == pytest.approx([400, 800, 800, 400], rel=0.05)
 
 
 def test_each_region_holds_its_own_load(tmp_path):

@@ -1,6 +1,6 @@
 """The size of the data that the `Load` of a listing measures, beside the size that a plan states."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Self
 
@@ -39,13 +39,18 @@ class ListedData:
     has_shares: bool | None = None
     is_overridden: bool = False
 
-    def of_listing(self, listing: Listing | None, tables: PlanTables, observed_replicas: int | None) -> Self:
-        """Return the conclusions for the listing of some tables. A new layout without one still has the listed data."""
+    def of_listing(
+        self, listing: Listing | None, planned_regions: Iterable[str], replicas: int | str | Mapping[str, int]
+    ) -> Self:
+        """Return the conclusions for a listing. A new layout without one still has the listed data.
+
+        `replicas` are those of the listed cluster, unless its `Owns` shows them.
+        """
         if listing is None or listing._stored_bytes == self.loads:
             return self
-        stated_order = [region for region in tables.cluster.regions if region in listing.regions]
+        stated_order = [region for region in planned_regions if region in listing.regions]
         regions = list(dict.fromkeys([*stated_order, *listing.regions])) or [""]
-        replicas = listing._owned_replicas or observed_replicas or tables.placement.replicas
+        replicas = listing._owned_replicas or replicas
         if isinstance(replicas, Mapping) and len(regions) == 1:
             replicas = sum(replicas.values())
         if not isinstance(replicas, Mapping):
@@ -56,6 +61,12 @@ class ListedData:
             for region in regions
         }
         return replace(self, loads=listing._stored_bytes, replica_bytes=replica_bytes, has_shares=None)
+
+    def of_design(self, design: Design) -> Self:
+        """Return the conclusions for the listing of a design. Only a new listing is assumed to have its replicas."""
+        calibration = design.node.calibration
+        replicas = (calibration and calibration.design.replicas) or design.held
+        return self.of_listing(design.listing, design.regions, replicas)
 
     def after_change(self, values: Mapping[str, Any], *, states_data: bool) -> Self:
         """Return the conclusions after a user's change. Beside `workload.data`, the number of objects is no size."""
