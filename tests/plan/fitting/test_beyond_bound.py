@@ -3,8 +3,11 @@
 import pytest
 
 import scalemodel as sm
-from scalemodel.plan import Plan, read_plan
+from scalemodel.errors import InputError
+from scalemodel.plan import Plan, SystemPlan, read_plan
+from scalemodel.plan.cluster_model.wording.transient_warnings import cache_warnings
 from scalemodel.plan.lessons.notices import overload_text
+from scalemodel.plan.system_model.notes import cold_risk
 
 SLOW_DISK = {"machine": "m6i.large", "iops": 10}
 QUESTIONS = ["headroom", "tail_latency", "recovery"]
@@ -83,6 +86,44 @@ def test_a_lesson_does_not_blame_the_bound_for_a_slow_disk():
 def test_a_system_is_overloaded_only_at_a_real_limit(tmp_path, question, workers):
     answer = getattr(system(tmp_path, workers), question)()
     assert ("overloaded" in words(answer)) == (workers == 1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("workers", "word"), [(800, "untested"), (1, "overloaded")])
+def test_the_latencies_of_a_system_agree_with_its_verdict(tmp_path, workers, word):
+    plan = system(tmp_path, workers)
+    requests, _ = plan.evaluate()._all_figures
+    assert requests["p99"].tolist() == [word]
+    with pytest.raises(InputError, match=word):
+        plan.latency("page")
+
+
+@pytest.mark.slow
+def test_cold_caches_of_a_system_do_not_overload_a_bound(tmp_path):
+    tables = system(tmp_path)._tables
+    plan = SystemPlan.of(
+        {
+            **tables,
+            "requests": {"page": {"rate": 400, "service": "web", "calls": ["hot"]}},
+            "caches": {"hot": {"nodes": 3, "capacity": 9000, "latency": "1 ms", "hits": "95%", "calls": ["db"]}},
+        }
+    )
+    assert 'with cold caches: store "db" needs 267% of its tested load' in cold_risk(plan.system)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_bound", [True, False])
+def test_the_warning_of_a_cold_cache_names_the_bound(is_bound):
+    plan = cluster(900, is_bound=is_bound, cache={"objects": 500_000}, clients={"timeout": "60 s"})
+    (warning,) = (text for text in cache_warnings(plan.evaluate()._decision.planned) if "cold cache" in text)
+    assert ("tested load" in warning, "overloads" in warning) == (is_bound, not is_bound)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("is_bound", "word"), [(True, "untested"), (False, "overloaded")])
+def test_the_chart_of_the_levels_agrees_with_their_table(is_bound, word):
+    labels = {text.get_text() for text in cluster(3000, is_bound=is_bound).consistency().plot().texts}
+    assert labels == {word}
 
 
 @pytest.mark.slow

@@ -28,7 +28,7 @@ from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
 from ..file.tables.timeline import Timeline
 from ..system_model.confirmation import Confirmation, confirm_headroom, with_corrections
-from ..system_model.figures import time_text, utilisation_text
+from ..system_model.figures import time_text_in, utilisation_text
 from ..system_model.measurements import LAGS, LATENCIES
 from ..system_model.model import SystemModel
 from ..system_model.sizes import changed_sizes
@@ -207,8 +207,11 @@ class SystemEvaluation(Verdict[SystemModel]):
         }
 
     def _percentile_texts(self, request: Request, situation: Situation, response: ResponseTime) -> dict[str, str]:
-        percentiles = self._percentiles(request, situation, response).items()
-        return {name.replace("p999", "p99.9"): time_text(seconds, 1 - response.served) for name, seconds in percentiles}
+        state = self._planned.state_of(request.service, situation)
+        return {
+            name.replace("p999", "p99.9"): time_text_in(state, seconds, 1 - response.served)
+            for name, seconds in self._percentiles(request, situation, response).items()
+        }
 
     def _components(self) -> list[Row]:
         loads = {situation: self._load(situation) for situation in situations(self.system)}
@@ -342,7 +345,7 @@ class SystemEvaluation(Verdict[SystemModel]):
                 "utilisation": utilisation_text(state.use(name), state.used(name)),
                 "nodes": f"{state.nodes[name]:,}",
             }
-            components.append(row | {"p99 lag": "" if lag is None else time_text(lag)})
+            components.append(row | {"p99 lag": "" if lag is None else time_text_in(state, lag)})
         return pd.DataFrame(requests), pd.DataFrame(components)
 
     def _details(self) -> str:

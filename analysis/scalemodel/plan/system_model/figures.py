@@ -12,7 +12,7 @@ from ...display import format_share, format_time
 from ...services.components import FULL, System
 from ...services.saturation import full_at
 from ...services.state import SystemState
-from ..cluster_model.checks.targets import MEASURES, OVERLOADED, availability_text
+from ..cluster_model.checks.targets import MEASURES, OVERLOADED, UNTESTED, availability_text
 from ..wording.text import per_year, share_text
 from .measurements import AVAILABILITY, LAGS, QUOTA, RETRY_LOAD, TIMES, UTILISATION, MeasuredSystem
 from .store_component import StoreRules
@@ -56,6 +56,11 @@ def time_text(seconds: float, failed: float = 0.0, digits: int = 2) -> str:
     if math.isfinite(seconds):
         return format_time(seconds, digits)
     return f"{format_share(failed)} fail" if 0 < failed < FULL else OVERLOADED
+
+
+def time_text_in(state: SystemState, seconds: float, failed: float = 0.0) -> str:
+    """Write a percentile as `time_text` does. Beyond a lower bound of the capacity, it is unknown."""
+    return UNTESTED if math.isinf(seconds) and exceeds_only_bounds(state) else time_text(seconds, failed)
 
 
 def utilisation_text(share: float, resource: str = "", limit: float | None = None) -> str:

@@ -28,7 +28,7 @@ from ..cluster_model.wording.notes import vendor_notes
 from ..wording.note import Note, as_notes
 from ..wording.text import joined, listed
 from .connections import connection_use, is_described
-from .figures import overuse_text
+from .figures import exceeds_only_bounds, overuse_text
 from .measurements import DISK, MeasuredSystem
 from .store_component import IDLE_LOAD, StoreRules, loads_of, store_cluster
 
@@ -109,7 +109,8 @@ def cold_risk(system: System) -> str:
     caches = [name for name, part in system.parts.items() if part.hits]
     if not caches or overload(heaviest.of(system)):
         return ""
-    overload_clause = overload(replace(heaviest, cold=True).of(system))
+    cold = replace(heaviest, cold=True).of(system)
+    overload_clause = overuse_text(cold, cold.busiest, FULL) if exceeds_only_bounds(cold) else overload(cold)
     warning = ""
     if overload_clause:
         advice = _restart_advice(system, heaviest, caches)

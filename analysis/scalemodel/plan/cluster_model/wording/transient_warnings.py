@@ -5,7 +5,6 @@ import numpy as np
 from ...._planner.checks import Target
 from ....display import format_share, format_time
 from ....stores.systems import provider_failover
-from ...wording.text import joined
 from ..checks.measurements import MeasuredCluster
 from ..checks.rebuilding import rebuilt_disk
 from ..state.cache_refill import overloading_stampede, refill, survives_refill, with_warm_cache
@@ -106,12 +105,11 @@ def cache_warnings(cluster: MeasuredCluster) -> list[str]:
     warnings = []
     warm_up = refill(warm, cold)
     if survives_refill(warm, warm_up) and warm_up.longest_wait > MIN_WAIT_FOR_WARNING:
-        warnings.append(
-            joined(
-                f"Warning: a cold cache overloads the nodes for {format_time(warm_up.overloaded_for)},",
-                f"and reads wait up to {format_time(warm_up.longest_wait)}.",
-            )
-        )
+        wait = f"reads wait up to {format_time(warm_up.longest_wait)}"
+        effect = f"overloads the nodes for {format_time(warm_up.overloaded_for)}, and {wait}"
+        if cold.is_beyond_bound:
+            effect = f"needs {format_share(cold.utilisation.median)} of the tested load. Test with more load"
+        warnings.append(f"Warning: a cold cache {effect}.")
     if (refreshes := overloading_stampede(cold) or 0.0) > MAX_HARMLESS_REFRESHES:
         warnings.append(f"Warning: when {stampede_text(refreshes)}")
     return warnings
