@@ -106,11 +106,12 @@ def wrap_cell(text: str, width: int, *, break_words: bool = True) -> list[str]:
     return [line.replace(_NO_BREAK_SPACE, " ") for line in lines] or [""]
 
 
-def table_text(columns: Iterable[tuple[object, Iterable[object]]]) -> str:
+def table_text(columns: Iterable[tuple[object, Iterable[object]]], max_unbroken: int = MAX_UNBROKEN_CELL) -> str:
     """Format a table, given the heading and the cells of each column.
 
     Long cells wrap. Columns that do not fit continue in another block below, which repeats the first column. If the
     first column has no heading, its blank cells are then numbered, so that the rows of the blocks can be matched.
+    With a lower `max_unbroken`, shorter cells wrap too, if that keeps the table in one block.
 
     Examples
     --------
@@ -124,6 +125,8 @@ def table_text(columns: Iterable[tuple[object, Iterable[object]]]) -> str:
     single_block = [labels, *other_columns] if any(labels) else other_columns
     if _fits(single_block):
         return _block_text(single_block)
+    if _fits(single_block, max_unbroken):
+        return _block_text(single_block, max_unbroken)
 
     if not labels[0]:
         row_numbers = count(1)
@@ -171,8 +174,8 @@ def _widths(columns: Sequence[Sequence[str]], max_unbroken: int) -> list[int]:
     return widths
 
 
-def _block_text(columns: Sequence[Sequence[str]]) -> str:
-    return "\n".join(line for row in _row_lines(columns, MAX_UNBROKEN_CELL) for line in row)
+def _block_text(columns: Sequence[Sequence[str]], max_unbroken: int = MAX_UNBROKEN_CELL) -> str:
+    return "\n".join(line for row in _row_lines(columns, max_unbroken) for line in row)
 
 
 def _cell_lines(cell: str, width: int) -> list[str]:

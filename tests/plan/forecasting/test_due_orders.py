@@ -2,11 +2,14 @@
 
 import random
 import re
+import tomllib
 
 import pandas as pd
 import pytest
+from paths import ROOT
 
 from scalemodel import Plan
+from scalemodel import forecast as forecast_of
 from scalemodel.plan.report.first_page import _date_figures
 
 TODAY = "2027-01-04"
@@ -91,3 +94,36 @@ def test_notes_displace_no_step(monkeypatch):
     table = str(forecast).split("\n\n")[1]
     monkeypatch.setattr("scalemodel.plan.questions.forecast.MAX_LINES", 5)
     assert str(forecast).split("\n\n")[1] == table
+
+
+@pytest.mark.parametrize(
+    ("plan", "headline"),
+    [
+        (lambda: cluster(as_of=TODAY, lead_months=0), "Order 1 node by 2027-02-01: "),
+        (lambda: cluster(1.5, as_of=TODAY, lead_months=0), "Order 1 node now: "),
+        (lambda: cluster(1.5, lead_months=0), "Order 1 node within 1 month, and 1 more within 2 months: "),
+        (lambda: cluster(0.3, rate=4500, as_of=TODAY, lead_months=0), "Order 1 node now, and 1 more by 2027-02-01: "),
+    ],
+)
+def test_a_headline_names_a_second_order_only_within_a_month_of_the_first(plan, headline):
+    """Eleven nodes serve 4,620 requests/s. By the end of February, 4,000 grow to 4,592 at 150%, and 4,500 to 4,681."""
+    assert plan().forecast().decision.startswith(headline)
+
+
+@pytest.mark.slow
+def test_the_headlines_of_the_readmes_cluster():
+    readme = (ROOT / "README.md").read_text("utf-8")
+    plan = Plan.of(**tomllib.loads(re.search(r"# orders\.toml\n(.*?)```", readme, re.DOTALL)[1]))
+    plan = plan.replace(as_of="2027-01-10")
+    assert plan.forecast().decision.startswith("Order 3 nodes now, and 3 more by 2027-02-01: ")
+    assert re.search(r"^current +12 ", str(plan.forecast()), re.MULTILINE)
+    assert plan.replace(nodes=18).forecast().decision.startswith("Order 3 nodes by 2027-11-01: ")
+
+
+def test_the_second_order_of_several_plans_can_be_another_plans():
+    first = cluster(as_of=TODAY, lead_months=0).replace(title="A")
+    assert forecast_of([first, first.replace(title="B")]).decision.startswith(
+        "A: Order 1 node by 2027-02-01. B: Order 1 node by 2027-02-01. As of"
+    )
+    later = first.replace(title="B", rate=3000)
+    assert forecast_of([first, later]).decision.startswith("A: Order 1 node by 2027-02-01. As of")

@@ -6,7 +6,7 @@ from typing import Any
 from ..._base.terminal import table_text
 from ..._io.toml import toml
 from ..._planner.checks import Check
-from ..forecasting.step_wording import left_out, shown_step_columns, summary_steps
+from ..forecasting.step_wording import MAX_UNBROKEN_CELL, left_out, shown_step_columns, summary_steps
 from ..forecasting.wording import deciding_spikes, short_trend, summary
 from ..wording.text import counted, joined, listed
 from .decision import Decision
@@ -166,10 +166,10 @@ def shows_options(decision: Decision[Any]) -> bool:
 def step_lines(decision: Decision[Any], *, with_costs: bool) -> list[str]:
     """Return the table of dated steps and the note on those left out. Empty without such steps.
 
-    A table of options has the same sizes at today's load, so the steps beside it go without their costs.
+    A table of options has the same sizes at today's load, so the steps beside it show only what they add.
     """
     if (outlook := decision.schedule) is None:
         return []
     columns = shown_step_columns(outlook, summary_steps(outlook), with_costs=with_costs)
-    table = table_text(columns.items())
+    table = table_text(columns.items(), MAX_UNBROKEN_CELL)
     return [table, *filter(None, [left_out(outlook)])]

@@ -13,6 +13,8 @@ from ...units import days, years
 from ..file.tables.timeline import MONTH, Timeline, month_after
 from ..history.months import first_day, month_name, month_of
 
+MAX_DAYS_IN_MONTH = 31
+
 
 @dataclass(frozen=True)
 class Calendar:
@@ -81,10 +83,18 @@ class Calendar:
             months_left = row - 0.5 - lead_time / MONTH
             months = max(math.floor(months_left + 0.5), 0)
             has_passed = months_left < 0
-            return Deadline(f"+{months}", "now" if has_passed else self.by(months), has_passed, is_due=has_passed)
+            text = "now" if has_passed else self.by(months)
+            return Deadline(f"+{months}", text, has_passed, is_due=has_passed, days_left=months * MONTH / days)
         day = first_day(self.first + row) - datetime.timedelta(days=math.ceil(lead_time / days - 1e-9))
         is_due = day <= self.start
-        return Deadline(day.isoformat(), "now" if is_due else f"by {day}", day < self.start, day, is_due)
+        return Deadline(
+            key=day.isoformat(),
+            text="now" if is_due else f"by {day}",
+            passed=day < self.start,
+            day=day,
+            is_due=is_due,
+            days_left=max((day - self.start).days, 0),
+        )
 
 
 @dataclass(frozen=True)
@@ -96,6 +106,11 @@ class Deadline:
     passed: bool
     day: datetime.date | None = None
     is_due: bool = False
+    days_left: float = 0.0
+
+    def is_within_a_month_of(self, earlier: Deadline) -> bool:
+        """Return whether the day is at most a month after an earlier one, or after today if that one has passed."""
+        return self.days_left - earlier.days_left <= MAX_DAYS_IN_MONTH
 
     @property
     def date(self) -> pd.Timestamp:

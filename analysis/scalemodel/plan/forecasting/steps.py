@@ -23,6 +23,8 @@ class Step(NamedTuple):
         The nodes added.
     cost : float, optional
         Per year, with the median demand of the month.
+    added_cost : float, optional
+        How much more that is than the design until then would cost with the same demand.
     order : Deadline
     cause : RunOutCause, optional
     previous : Size
@@ -33,6 +35,7 @@ class Step(NamedTuple):
     size: Size
     added: int
     cost: float | None
+    added_cost: float | None
     order: Deadline
     cause: RunOutCause | None
     previous: Size
@@ -63,5 +66,11 @@ def as_orders(steps: Sequence[Step]) -> list[Step]:
     if len(due_steps) < 2:
         return list(steps)
     first, last = due_steps[0], due_steps[-1]
-    joint_step = first._replace(size=last.size, added=sum(step.added for step in due_steps), cost=last.cost)
+    added_costs = [step.added_cost for step in due_steps if step.added_cost is not None]
+    joint_step = first._replace(
+        size=last.size,
+        added=sum(step.added for step in due_steps),
+        cost=last.cost,
+        added_cost=sum(added_costs) if len(added_costs) == len(due_steps) else None,
+    )
     return [JointOrder(*joint_step), *steps[len(due_steps) :]]

@@ -25,7 +25,10 @@ from ..questions.forecast import Forecast
 from .currency import currency_of_plan
 from .selection import real_file, store_files
 
-ORDER_COLUMNS = ["order_by", "plan", "added", "nodes", "label", "reason", "firm", "overdue", "month", "change"]
+ORDER_COLUMNS = [
+    "order_by", "plan", "added", "nodes", "label", "reason", "firm", "overdue", "month", "change", "added_cost",
+    "currency",
+]  # fmt: skip
 
 
 class PlanForecast(NamedTuple):
@@ -61,11 +64,13 @@ class PortfolioAnalysis:
     @cached_property
     def order_rows(self) -> list[dict[str, Any]]:
         """The `steps` for JSON."""
+        currencies = dict(zip(self.by_month["plan"], self.by_month["currency"], strict=True))
         rows = []
         for member, step in self.steps:
             row = step_row(member.outlook, step)
             is_overdue = step.order.passed and not isinstance(step, ScaleDown)
             row |= {"plan": member.name, "firm": not row["provisional"], "overdue": is_overdue}
+            row["currency"] = currencies[member.name]
             rows.append({name: row[name] for name in ORDER_COLUMNS})
         return rows
 

@@ -15,6 +15,7 @@ from ..._sweeps.pickled import OfOneRelease
 from ...display import Shown, html_table, html_text, small
 from ..file.inputs.kept_files import warn_about_changed_files
 from ..forecasting.limits import LIMIT_COLUMNS, limit_rows
+from ..forecasting.step_wording import MAX_UNBROKEN_CELL
 from ..questions.answer.tables import plain
 from ..questions.forecast import DATE_TYPE, Forecast
 from . import wording
@@ -39,7 +40,7 @@ class Portfolio(Shown, OfOneRelease):
 
     @property
     def decision(self) -> str:
-        """The next order and the number of overdue orders, without a full stop."""
+        """The next order, a second one within a month of it, and the number of overdue orders, without a full stop."""
         return wording.decision(self._analysis)
 
     title = decision
@@ -57,11 +58,13 @@ class Portfolio(Shown, OfOneRelease):
     def to_frame(self) -> pd.DataFrame:
         """Return a row for each step of each plan, by date.
 
-        The column ``plan`` has the name of the plan, and ``firm`` and ``overdue`` are booleans. The others are those of
-        `Forecast.steps`. The nodes that are given back after an event have a row too, in which ``added`` is negative.
+        The column ``plan`` has the name of the plan, and ``firm`` and ``overdue`` are booleans. ``added_cost`` is what
+        the step adds to the cost per year, in the ``currency`` of the plan's budget. The others are those of
+        `Forecast.steps`. The nodes that are given back after an event have a row too, in which ``added`` and
+        ``added_cost`` are negative.
         """
         types: dict[str, Any] = {"order_by": DATE_TYPE, "month": DATE_TYPE, "nodes": "Int64"}
-        types |= {"firm": bool, "overdue": bool}
+        types |= {"firm": bool, "overdue": bool, "added_cost": float}
         return pd.DataFrame(self._analysis.order_rows, columns=ORDER_COLUMNS).astype(types)
 
     orders = property(to_frame)
@@ -109,6 +112,7 @@ class Portfolio(Shown, OfOneRelease):
         """
         analysis = self._analysis
         check_report_path(Path(path), [member.plan for member in analysis.members])
+        growths = wording.growths(analysis)
         page = render_page(
             "portfolio.html.j2",
             title="Orders and budget",
@@ -117,7 +121,8 @@ class Portfolio(Shown, OfOneRelease):
             totals=wording.totals(analysis),
             tables=wording.tables(analysis),
             chart=picture(self.plot()),
-            notes=self.notes,
+            growths=growths,
+            notes=[note for note in self.notes if note not in growths],
             sections=[
                 member_section(member.name, member.forecast, is_missed=bool(wording.missed_targets(member)))
                 for member in steps(analysis.members, "Drawing the forecasts")
@@ -133,7 +138,7 @@ class Portfolio(Shown, OfOneRelease):
         return "\n\n\n".join([str(self), *(f"{name}:\n\n{own.full_text()}" for name, own in forecasts)])
 
     def __str__(self) -> str:
-        tables = (table_text(table.items()) for table in wording.tables(self._analysis))
+        tables = (table_text(table.items(), MAX_UNBROKEN_CELL) for table in wording.tables(self._analysis))
         totals = "\n".join([wrap(wording.totals(self._analysis)), *map(bullet, self.notes)])
         return "\n\n".join([wrap(f"{self.decision}."), *tables, totals])
 
@@ -166,8 +171,8 @@ def forecast(plans: PlanSource, months: int | None = None, on_demand: float | No
     Examples
     --------
     >>> portfolio = forecast(["notebooks/growing.toml", "notebooks/launch.toml"])
-    >>> portfolio.decision
-    'Shop: Order 3 nodes by 2027-08-01 (provisional). As of 2026-11-30, no order is overdue'
+    >>> portfolio.decision  # doctest: +ELLIPSIS
+    'Shop: Order 3 nodes by 2027-08-01, and 6 more by 2027-09-01 (both provisional). As of 2026-11-30, no order ...'
     """
     selected_plans = distinct_plans(plans)
     warn_about_changed_files([dict(plan._tables) for plan in selected_plans])

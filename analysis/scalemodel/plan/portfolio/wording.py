@@ -1,7 +1,10 @@
 """A portfolio in words: the next order, the totals with what they lack, and its tables."""
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
+from itertools import groupby
+from operator import itemgetter
 
 lazy import pandas as pd
 
@@ -12,8 +15,8 @@ from ..file.tables.timeline import MAX_AGE_DAYS
 from ..forecasting import step_wording
 from ..forecasting.limit_wording import limit_columns
 from ..forecasting.outlook import plan_outlook
-from ..forecasting.steps import ScaleDown, as_orders
-from ..forecasting.wording import deciding_spikes, growth_caveats
+from ..forecasting.steps import ScaleDown, Step, as_orders
+from ..forecasting.wording import assumed_growth, deciding_spikes, growth_caveats
 from ..history.months import month_name, month_of
 from ..wording.note import texts_of
 from ..wording.text import counted, joined, listed, money
@@ -25,21 +28,37 @@ MAX_JOINT_LIMITS = 5
 
 
 def decision(analysis: PortfolioAnalysis) -> str:
-    """Name the next order, and count those that are overdue. As in a plan's own forecast, its due steps are one."""
-    orders = [(member, step) for member, step in analysis.steps if not isinstance(step, ScaleDown)]
+    """Name the next order and a second one within a month of it, and count those that are overdue."""
+    orders = _orders(analysis)
     if not orders:
         names = [member.name for member in analysis.members if member.outlook.dead_end is not None]
         if names:
             return f"No change was found that helps {listed(names)}"
         names = [member.name for member in analysis.members if member.forecast._analysis.open_facts]
         return f"An order may be needed for {listed(names)}" if names else "No order is needed"
-    first = orders[0][0]
-    step = as_orders([step for member, step in orders if member is first])[0]
-    remark = " (provisional)" if first.outlook.schedule.is_provisional(step.month) else ""
-    if first.forecast._analysis.decision.is_only_beyond_bound:
-        remark = ", unless a test with more load confirms its capacity"
+    first_deadline = orders[0][1].order
+    named_orders = [(member, step) for member, step in orders[:2] if step.order.is_within_a_month_of(first_deadline)]
+    sentences = [
+        _next_orders_text(member, [step for _, step in entries])
+        for member, entries in groupby(named_orders, key=itemgetter(0))
+    ]
     count = {0: "no order is", 1: "1 order is"}.get(analysis.overdue, f"{counted(analysis.overdue, 'order')} are")
-    return f"{first.name}: {step_wording.order(step)}{remark}. As of {analysis.start}, {count} overdue"
+    return joined(*sentences, f"As of {analysis.start}, {count} overdue")
+
+
+def _orders(analysis: PortfolioAnalysis) -> list[tuple[PlanForecast, Step]]:
+    """Return the orders of all plans by their deadlines. As in a plan's own forecast, its due steps are one order."""
+    orders: list[tuple[PlanForecast, Step]] = []
+    for member in analysis.members:
+        steps = [step for owner, step in analysis.steps if owner is member and not isinstance(step, ScaleDown)]
+        orders += [(member, step) for step in as_orders(steps)]
+    return sorted(orders, key=lambda entry: entry[1].order.key)
+
+
+def _next_orders_text(member: PlanForecast, orders: list[Step]) -> str:
+    is_unconfirmed = member.forecast._analysis.decision.is_only_beyond_bound
+    condition = ", unless a test with more load confirms its capacity" if is_unconfirmed else ""
+    return f"{member.name}: {step_wording.next_orders(member.outlook, orders)}{condition}."
 
 
 def tables(analysis: PortfolioAnalysis) -> list[pd.DataFrame]:
@@ -51,6 +70,7 @@ def tables(analysis: PortfolioAnalysis) -> list[pd.DataFrame]:
             "add": f"{step.added:,}" if member.outlook.has_nodes else "",
             "total nodes": f"{step.size.nodes:,}" if member.outlook.has_nodes else "",
             "change to": "" if step_wording.only_adds_nodes(step) else row["label"],
+            step_wording.ADDED_COST_LABEL: step_wording.added_cost_text(step, row["currency"]),
             "reason": row["reason"] or "",
             "firm": "yes" if row["firm"] else "no",
         }
@@ -119,18 +139,35 @@ def totals(analysis: PortfolioAnalysis) -> str:
 
 def notes(analysis: PortfolioAnalysis) -> list[str]:
     """Say what the totals lack or rest on, what is doubtful about the inputs, and which plans were added up."""
-    names_by_text: dict[str, list[str]] = {}
-    for texts_for in (_gaps, _assumptions):
-        for member in analysis.members:
-            for text in dict.fromkeys(filter(None, texts_for(analysis, member))):
-                names_by_text.setdefault(text, []).append(member.name)
     system_counts = Counter(file for member in analysis.members for file in sorted(store_files(member.plan)))
     return [
-        *(f"{listed(names)}: {text}" for text, names in names_by_text.items()),
+        *_grouped(analysis, partial(_gaps, analysis)),
+        *growths(analysis),
+        *_grouped(analysis, partial(_assumptions, analysis)),
         *(f"{plan._first_file} is the store of a system, and counts only as a part of it." for plan in analysis.stores),
         *(f"{file.name} counts in each of {count} systems." for file, count in system_counts.items() if count > 1),
         f"Summed: {listed(str(member.plan.file or member.name) for member in analysis.members)}.",
     ]
+
+
+def growths(analysis: PortfolioAnalysis) -> list[str]:
+    """Name the growth that each plan assumes."""
+    return _grouped(analysis, lambda member: [_growth(member)])
+
+
+def _growth(member: PlanForecast) -> str:
+    if plan_outlook(member.plan) is None:
+        return "No growth is known, so the load and the cost are constant."
+    return assumed_growth(member.outlook)
+
+
+def _grouped(analysis: PortfolioAnalysis, texts_for: Callable[[PlanForecast], Iterable[str]]) -> list[str]:
+    """Return each text once, after the names of the plans that have it."""
+    names_by_text: dict[str, list[str]] = {}
+    for member in analysis.members:
+        for text in dict.fromkeys(filter(None, texts_for(member))):
+            names_by_text.setdefault(text, []).append(member.name)
+    return [f"{listed(names)}: {text}" for text, names in names_by_text.items()]
 
 
 def missed_targets(member: PlanForecast) -> str:
@@ -175,9 +212,7 @@ def _assumptions(analysis: PortfolioAnalysis, member: PlanForecast) -> Iterator[
         yield basis_text(bill)
     if bill.unpriced:
         yield f"The cost excludes {unpriced_text(bill.unpriced)}."
-    if plan_outlook(member.plan) is None:
-        yield "No growth is known, so the load and the cost are constant."
-    elif member.plan._timeline.start is None:
+    if plan_outlook(member.plan) is not None and member.plan._timeline.start is None:
         yield "No date is stated, so the forecast starts today."
     timeline = member.plan._timeline
     yield from (file.text for file in (*timeline.readings, timeline.planned) if file and file.is_assumed)
