@@ -17,6 +17,12 @@ from matplotlib.textpath import text_to_path
 WIDTHS_IN_INCHES = (5.6, 6.4, 7.5)
 """Candidate widths in inches. The narrowest that fits the text is used, so that it stays readable on a phone."""
 
+PAGE_WIDTH_IN_INCHES = 10.5
+"""The width of a picture that fills a page on a large screen, with text of the page's size."""
+
+MIN_GAP_POINTS = 6
+"""Labels that are closer than this look like one."""
+
 MARGIN_INCHES = 0.1
 """Inches around a picture."""
 
@@ -71,7 +77,7 @@ class Drawing(RendererSVG):
     def is_crowded(self) -> bool:
         """Whether the labels of an x axis overlap, or the names of two x axes."""
         name_boxes = [ax.xaxis.label.get_window_extent(self) for ax in self.figure.axes if ax.get_xlabel()]
-        if any(left.overlaps(right) for left, right in pairwise(name_boxes)):
+        if any(left.padded(MIN_GAP_POINTS, 0).overlaps(right) for left, right in pairwise(name_boxes)):
             return True
         for ax in self.figure.axes:
             label_boxes = [
@@ -91,8 +97,8 @@ class Drawing(RendererSVG):
         return re.sub('width=".*?" height=".*?" viewBox=".*?"', size_attributes, self.file.getvalue(), count=1)
 
 
-def as_svg(figure: Any) -> str:
-    """Return a figure as SVG, as narrow as its texts allow."""
+def as_svg(figure: Any, *, is_wide: bool = False) -> str:
+    """Return a figure as SVG, as narrow as its texts allow or as wide as a page."""
     width, height = figure.get_size_inches()
     figure.set_dpi(POINTS_PER_INCH)
     for artist in (figure, *figure.axes):
@@ -101,8 +107,8 @@ def as_svg(figure: Any) -> str:
         if not len(mesh.get_edgecolor()):  # otherwise the background shows between the cells
             mesh.set(edgecolor="face", linewidth=0.5)
     with rc_context(REPRODUCIBLE_SVG):
-        for inches in WIDTHS_IN_INCHES:
-            figure.set_size_inches(inches, height * max(inches / width, 0.9))
+        for inches in (PAGE_WIDTH_IN_INCHES,) if is_wide else WIDTHS_IN_INCHES:
+            figure.set_size_inches(inches, height * (1.0 if is_wide else max(inches / width, 0.9)))
             drawing = _draw_to_width(figure, inches)
             if not drawing.is_crowded:
                 break

@@ -35,9 +35,9 @@ def _keep_units_together(value: Any) -> Any:
     return _SPACE_BEFORE_UNIT.sub("\N{NO-BREAK SPACE}", value) if type(value) is str else value
 
 
-def picture(ax: Any) -> str:
-    """Return a drawing as a data URL, and close its figure."""
-    svg = as_svg(ax.figure)
+def picture(ax: Any, *, is_wide: bool = False) -> str:
+    """Return a drawing as a data URL, and close its figure. A wide one fills a page, and is too small on a phone."""
+    svg = as_svg(ax.figure, is_wide=is_wide)
     plt.close(ax.figure)
     return f"data:image/svg+xml;base64,{b64encode(svg.encode()).decode()}"
 

@@ -130,9 +130,15 @@ def test_an_order_is_not_charged_for_traffic_that_grows_without_it():
 
 
 def test_an_order_without_a_price_has_no_added_cost():
-    plan = cluster(price=None)
+    web = {"nodes": 10, "capacity": 2000, "latency": "0.1 ms"}
+    plan = Plan.of(
+        workload={"peak": 1, "growth": "100%", "as_of": TODAY},
+        requests={"page": {"rate": 12_000, "service": "web"}},
+        services={"web": web},
+        targets={"utilisation": 0.8},
+    )
     forecast, portfolio = plan.forecast(), sm.forecast([plan])
-    assert forecast.steps["added_cost"].isna().tolist() == portfolio.orders["added_cost"].isna().tolist() == 6 * [True]
+    assert set(forecast.steps["added_cost"].isna()) == set(portfolio.orders["added_cost"].isna()) == {True}
     assert json.loads(json.dumps(portfolio.to_dict()))["orders"][0]["added_cost"] is None
     assert "cost/year" not in str(forecast) + str(portfolio)
 

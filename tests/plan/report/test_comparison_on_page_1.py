@@ -117,7 +117,7 @@ def test_a_cheaper_alternative_wins_only_if_it_lasts_as_long_as_the_planners_fix
     )
     assert plan.compare().best == "other"
     comparison = comparison_with_fix(plan, plan.evaluate())
-    overview, _ = alternatives_sections(comparison)
+    overview, _ = alternatives_sections(comparison, plan.evaluate())
     plt.close("all")
     lasts = best == "other"
     assert comparison.best == best

@@ -3,15 +3,24 @@
 from dataclasses import replace
 from typing import Any
 
+from ..._planner.rule import MIN_CHANCE_TO_LEAD
+from ..evaluation.option import Option
 from ..evaluation.verdict import Verdict
 from ..evaluation.verdict_parts import lasts_text
 from ..file.inputs.editing import BaseDescription
 from ..search.comparison.alternatives import CURRENT_PLAN_NAME, ComparedOption, with_change
 from ..search.comparison.comparing import compare
 from ..search.comparison.comparison import Comparison
-from ..search.comparison.comparison_wording import hardware_text, pass_clause, tradeoff_text
+from ..search.comparison.comparison_wording import (
+    BEYOND_BOUND,
+    failure_clause,
+    hardware_text,
+    is_cheaper,
+    pass_clause,
+    tradeoff_text,
+)
 from ..search.comparison.evaluated_option import EvaluatedOption
-from ..wording.text import counted, joined, per_year
+from ..wording.text import counted, joined, listed, per_year
 from .actions import recommendation
 from .plan_keys import without_keys
 
@@ -22,7 +31,8 @@ def comparison_with_fix(plan: BaseDescription, verdict: Verdict[Any]) -> Compari
     """Compare a plan with its alternatives, and with the change that the planner recommends.
 
     That change is sized for growth, so an option that runs out sooner does not beat it. An alternative that loses for
-    this reason gets a second row, in which it is sized for growth too.
+    this reason gets a second row, in which it is sized for growth too. If an alternative wins, the plan is changed
+    for the sake of its cost. The planner's cheaper options then compete too, unless they have a drawback.
     """
     comparison = replace(compare(plan), _must_last=True)
     if comparison._is_what_if:
@@ -35,7 +45,57 @@ def comparison_with_fix(plan: BaseDescription, verdict: Verdict[Any]) -> Compari
         fix = option.evaluation.recommended if option.name in outlasted else None
         if fix is not None and fix.disruption == "resize":
             comparison = _with_row(comparison, with_change(option, f"{option.name}, with {fix.label}", fix.change))
+    if chosen_alternative(comparison) is not None:
+        for rival, row in _cheaper_rivals(comparison, verdict):
+            if not _drawback(rival):
+                comparison = _with_row(comparison, row)
     return comparison
+
+
+def _cheaper_rivals(comparison: Comparison, verdict: Verdict[Any]) -> list[tuple[Option, ComparedOption]]:
+    """Return the planner's options that are not compared, cost less than the best one, and last as long."""
+    if comparison._is_what_if or not comparison._passing:
+        return []
+    best = comparison._passing[0]
+    rivals = []
+    for option in verdict.options:
+        if option.change and option.cost is not None and best.cost is not None and option.cost < best.cost:
+            row = with_change(comparison.options[0], f"{option.label} (planner)", option.change)
+            is_better = is_cheaper(row._record, best) and row._record.lifetime >= best.lifetime
+            if is_better and row.plan not in comparison._first_by_plan:
+                rivals.append((option, row))
+    return rivals
+
+
+def _drawback(option: Option) -> str:
+    """Say what speaks against an option of the planner, besides the work of changing to it. Empty if nothing does."""
+    if option.tradeoffs:
+        return f"has a trade-off: {listed(option.tradeoffs)}"
+    if option.chance is not None and option.chance < MIN_CHANCE_TO_LEAD:
+        return f"has only a {option.chance:.0%} chance of meeting the targets"
+    return "needs a redesign" if option.disruption == "redesign" else ""
+
+
+def left_out_texts(comparison: Comparison, verdict: Verdict[Any]) -> list[str]:
+    """Say why the best option is chosen over the cheapest of the planner's other options that last as long."""
+    options = [option for option, _ in _cheaper_rivals(comparison, verdict)]
+    if not options:
+        return []
+    option = min(options, key=lambda option: option.cost or 0.0)
+    cost = per_year(option.cost or 0.0, verdict._decision.words.currency)
+    reason = _drawback(option) or ("needs a migration" if option.disruption == "migrate" else "saves little")
+    return [f'The option "{option.label}" under "The current design" costs only {cost}, but {reason}.']
+
+
+def failure_texts(comparison: Comparison) -> list[str]:
+    """Say why each failing alternative fails. The finding of the report says it for the plan itself."""
+    return [
+        f'"{option.name}" {BEYOND_BOUND}.'
+        if option.decision.is_only_beyond_bound
+        else f'"{option.name}" fails: {failure_clause(option)}.'
+        for option in comparison._distinct[1:]
+        if not option.holds
+    ]
 
 
 def _with_row(comparison: Comparison, row: ComparedOption) -> Comparison:

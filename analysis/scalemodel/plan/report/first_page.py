@@ -53,7 +53,8 @@ class Summary(NamedTuple):
     """Page 1, except for the actions. `figures` has values by name; three fields are tables by column.
 
     A `comparison` with alternatives moves the options, the chart and the costs of the plan itself to the next page.
-    If it `recommends_alternative`, the orders for the plan itself move there too.
+    If it `recommends_alternative`, the orders for the plan itself move there too. `growth` is the assumption that
+    names the growth, which stays on the page however full it is.
     """
 
     finding: str
@@ -70,6 +71,7 @@ class Summary(NamedTuple):
     chart_caption: str
     assumptions: list[Note]
     last_line: str
+    growth: str = ""
     comparison: ReportSection | None = None
     recommends_alternative: bool = False
 
@@ -110,6 +112,7 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
         chart_caption=caption,
         assumptions=[note for note in assumptions if not names_key(note.text)],
         last_line=last_line(notes, with_keys=False),
+        growth="" if outlook is None else wording.basis(outlook),
     )
 
 
@@ -279,12 +282,14 @@ def _forecast_assumptions(outlook: Outlook) -> list[str]:
 
 def fit_to_sheet(page: Summary, actions: Sequence[Action], other_texts: Iterable[str] = ()) -> tuple[Summary, int]:
     """Return page 1 with the assumptions that fit one sheet, and the number of actions that fit."""
+    assumptions = texts_of(page.assumptions)
+    kept_count = max(MIN_ASSUMPTIONS, assumptions.index(page.growth) + 1 if page.growth in assumptions else 0)
     texts = [
         page.finding,
         page.recommendation,
         page.last_line,
         *other_texts,
-        *texts_of(page.assumptions[:MIN_ASSUMPTIONS]),
+        *assumptions[:kept_count],
     ]
     if page.comparison is None:
         texts += [text for option in page.options for text in (option.label, option.tradeoff)]
@@ -299,8 +304,8 @@ def fit_to_sheet(page: Summary, actions: Sequence[Action], other_texts: Iterable
     action_lines = [_lines(joined(action.text, action.reason)) for action in actions[:MAX_ACTIONS]]
     action_count = max(_count_within(action_lines, free_lines), min(len(actions), 1))
     free_lines -= sum(action_lines[:action_count])
-    assumption_lines = [_lines(note.text) for note in page.assumptions[MIN_ASSUMPTIONS:]]
-    assumption_count = MIN_ASSUMPTIONS + _count_within(assumption_lines, free_lines)
+    assumption_lines = list(map(_lines, assumptions[kept_count:]))
+    assumption_count = kept_count + _count_within(assumption_lines, free_lines)
     return page._replace(assumptions=page.assumptions[:assumption_count]), action_count
 
 

@@ -33,6 +33,7 @@ from .sections import (
     answer_section,
     judged,
     question_section,
+    replaced,
     resources_section,
     with_keys_moved,
 )
@@ -83,9 +84,9 @@ def page_parts(plan: BaseDescription, ask: Ask) -> dict[str, Any]:
     first_page = summary(verdict, description)
     chart = picture(first_page.chart)
     own_actions = list(verdict_actions(verdict, remaining))
-    plan_sections = _plan_sections(plan, ask, verdict, [] if alternative else own_actions)
+    plan_sections = _plan_sections(plan, ask, verdict, own_actions, is_replaced=alternative is not None)
     if comparison is not None:
-        overview, details = alternatives_sections(comparison)
+        overview, details = alternatives_sections(comparison, verdict)
         plan_sections.insert(0, details)
         advice = "" if alternative is None else alternative_text(alternative, comparison)
         first_page = with_comparison(first_page, verdict, remaining if alternative else verdict, overview, advice)
@@ -162,16 +163,21 @@ def _target_answer(verdict: Verdict[Any]) -> str:
 
 
 def _plan_sections(
-    plan: BaseDescription, ask: Ask, verdict: Verdict[Any], actions: list[Action]
+    plan: BaseDescription, ask: Ask, verdict: Verdict[Any], actions: list[Action], *, is_replaced: bool
 ) -> list[ReportSection]:
-    """Return the sections about the plan as it is written."""
+    """Return the sections about the plan as it is written. It `is_replaced` if an alternative is recommended."""
     evaluation: Any = verdict  # of a cluster or of a system
     is_cluster = isinstance(plan, ClusterDescription)
     sections = []
     if is_cluster or verdict._decision.outlook is not None:
         forecast = question_section(QUESTIONS["forecast"], ask, verdict)
         needs_order = forecast.status == Status.QUIET and any(action.urgency == Urgency.TARGETS for action in actions)
-        sections.append(forecast._replace(status=Status.ACTION) if needs_order else forecast)
+        outlook = verdict._decision.outlook
+        if is_replaced and outlook is not None and (outlook.steps or outlook.dead_end is not None):
+            forecast = replaced(forecast)
+        elif needs_order and not is_replaced:
+            forecast = forecast._replace(status=Status.ACTION)
+        sections.append(forecast)
     if not is_cluster and verdict._decision.outlook is not None:  # otherwise page 1 has the diagram
         diagram = picture(evaluation.plot().set(title="")[0].axes)
         question = "How busy is each component?"

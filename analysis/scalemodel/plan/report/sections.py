@@ -23,6 +23,7 @@ from ..search.comparison.comparison import Comparison
 from ..wording.note import summary_texts
 from ..wording.text import counted, joined, listed, per_year
 from .actions import Action, answer_action, competes, own_change, repeats_sizing
+from .choice import failure_texts, left_out_texts
 from .plan_keys import names_key, with_keys, without_keys
 
 Ask = Callable[[str], Result]
@@ -36,6 +37,7 @@ class Status(Enum):
     ACTION = "Action"
     UNSTATED = "To confirm"
     COMPARISON = "Comparison"
+    REPLACED = "Replaced"
     QUIET = "No action"
     UNANSWERED = "No answer"
 
@@ -46,7 +48,10 @@ class Status(Enum):
 
 
 class ReportSection(NamedTuple):
-    """A question with its answer. `name` identifies it in links, and what names keys goes to the appendix."""
+    """A question with its answer. `name` identifies it in links, and what names keys goes to the appendix.
+
+    The comparison on page 1 also has a `wide_picture` for a large screen or a sheet, and the `best_row` of its frame.
+    """
 
     asks: str
     decision: str
@@ -60,6 +65,8 @@ class ReportSection(NamedTuple):
     action: Action | None = None
     key_notes: tuple[str, ...] = ()
     key_tables: tuple[tuple[Any, str], ...] = ()
+    wide_picture: str = ""
+    best_row: int | None = None
 
 
 def question_section(question: Question, ask: Ask, verdict: Verdict[Any]) -> ReportSection:
@@ -90,6 +97,15 @@ def _forecast_section(question: Question, answer: Forecast) -> ReportSection:
         ),
         notes=answer._accuracy_notes,  # page 1 says how the files were read
         name=question.name,
+    )
+
+
+def replaced(section: ReportSection) -> ReportSection:
+    """Return the forecast of a plan whose orders are not to be placed, because an alternative is recommended."""
+    return section._replace(
+        decision="The recommendation replaces the orders for the current design",
+        reasons=(f"Without it: {section.decision}.", *section.reasons),
+        status=Status.REPLACED,
     )
 
 
@@ -200,21 +216,32 @@ def _has_keys(frame: Any) -> bool:
     return any(names_key(str(cell)) for cell in (*frame.columns, *frame.to_numpy().flat))
 
 
-def alternatives_sections(comparison: Comparison) -> tuple[ReportSection, ReportSection]:
+def alternatives_sections(comparison: Comparison, verdict: Verdict[Any]) -> tuple[ReportSection, ReportSection]:
     """Return the comparison of a plan with its alternatives for page 1, and the section with its details."""
     question = "Which alternative is best?"
+    left_out = left_out_texts(comparison, verdict)
+    decision = f"Of the compared options, {comparison.title}" if left_out else comparison.title
+    best = None if comparison._is_what_if else comparison.best
+    names = [option.name for option in comparison._distinct]
     overview = ReportSection(
         asks=question,
-        decision=comparison.title,
-        reasons=(*comparison._lifetime_notes, *comparison._client_notes(with_keys=False)),
+        decision=decision,
+        reasons=(
+            *comparison._lifetime_notes,
+            *failure_texts(comparison),
+            *left_out,
+            *comparison._client_notes(with_keys=False),
+        ),
+        best_row=None if best is None else names.index(best),
+        wide_picture=picture(comparison.plot(), is_wide=True),
         frame=comparison._table_frame,
         picture=picture(comparison.plot()),
         notes=(comparison._legend,),
     )
     return overview, ReportSection(
         asks=question,
-        decision=comparison.title,
-        reasons=comparison._reasons(with_keys=False),
+        decision=decision,
+        reasons=(*comparison._reasons(with_keys=False), *left_out),
         tables=((comparison.in_words, "All figures of the plan and its alternatives"),),
         notes=comparison.notes,
         name="alternatives",
