@@ -175,7 +175,7 @@ def test_an_evaluation_has_the_prices_of_today():
     evaluation = MSK.evaluate()
     assert evaluation.recommended.cost == pytest.approx(131_000, abs=500)
     text = one_line(evaluation)
-    assert "cost/year at that time reason today $121,000 August 2027 by 2027-07-01 6.5 TB volumes $145,000" in text
+    assert "current $121,000 August 2027 by 2027-07-01 6.5 TB volumes +$10,800 $145,000" in text
 
 
 # ---- one search for resizes

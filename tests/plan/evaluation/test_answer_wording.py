@@ -70,7 +70,7 @@ def test_the_cost_of_a_step_names_its_load():
 def test_the_steps_have_no_empty_row_for_today():
     lines = str(PRIMARY.evaluate()).splitlines()
     assert any(line.startswith("needed by") for line in lines)
-    assert "today" not in lines
+    assert "current" not in lines
 
 
 @pytest.mark.parametrize(("reads_from", "is_named"), [("any", True), ("primary", False)])

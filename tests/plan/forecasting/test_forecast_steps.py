@@ -271,7 +271,7 @@ def test_the_command_fits_one_screen(options):
     text = run("forecast", GROWING, *options).output
     lines = text.splitlines()
     assert fits_one_screen(text)
-    assert lines[0].startswith("Order 3 nodes by 2027-08-01 (provisional)")
+    assert lines[0].startswith("Order 3 nodes by 2027-08-01, and 6 more by 2027-09-01 (both provisional)")
 
 
 @pytest.mark.weekly

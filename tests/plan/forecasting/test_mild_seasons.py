@@ -69,7 +69,7 @@ def test_an_event_after_the_busiest_month_gets_its_provisional_order():
 def test_the_headline_has_the_date_of_the_order_and_that_of_running_out():
     forecast = seasonal_plan(24, lead_time="1 month").forecast(12)
     assert len(forecast.steps) > 1
-    assert forecast.decision.count("2027") == 2
+    assert forecast.decision.partition(": ")[2].count("2027") == 1
     assert f"{forecast.order_by:%Y-%m-%d}" in forecast.decision
     assert f"{forecast.runs_out:%B %Y}" in forecast.decision
 

@@ -107,7 +107,9 @@ def test_the_budget_and_the_orders_by_hand():
         1,
     ]  # as alone, the size for a full year is ordered too
     assert (orders["month"] - orders["order_by"]).dt.days.eq(30).all()
-    assert portfolio.decision == snapshot("A: Order 1 node by 2026-05-02. As of 2026-01-01, no order is overdue")
+    assert portfolio.decision == snapshot(
+        "A: Order 1 node by 2026-05-02, and 1 more by 2026-06-01. As of 2026-01-01, no order is overdue"
+    )
 
 
 @pytest.mark.slow
@@ -156,7 +158,7 @@ def test_a_history_keeps_its_provisional_orders_and_its_two_costs():
     assert (total(portfolio), total(portfolio, "cost_p50")) == pytest.approx(
         (alone.cost + 12_000, alone.cost_p50 + 12_000)
     )
-    assert says(portfolio.decision, snapshot("(provisional)"))
+    assert says(portfolio.decision, snapshot("(both provisional)"))
 
 
 @pytest.mark.parametrize(
@@ -376,11 +378,12 @@ def test_the_text_has_the_order_the_tables_and_the_files(folder, monkeypatch):
     monkeypatch.chdir(folder)
     portfolio = sm.forecast(".", months=7)
     assert str(portfolio) == snapshot("""\
-growing: Order 1 node by 2026-06-01. As of 2026-01-01, no order is overdue.
+growing: Order 1 node by 2026-06-01, and 1 more by 2026-07-01. As of 2026-01-01,
+no order is overdue.
 
-order          plan     add  total nodes  reason  firm
-by 2026-06-01  growing    1           11  load    yes
-by 2026-07-01  growing    1           12  load    yes
+order          plan     add  total nodes  added cost/year  reason  firm
+by 2026-06-01  growing    1           11           +1,200  load    yes
+by 2026-07-01  growing    1           12           +1,200  load    yes
 
 runs out   plan     resource  now  limit
 June 2026  growing  CPU       60%    80%
@@ -394,9 +397,10 @@ The cost for January 2026 to July 2026 is 14,300. A star marks a partial
 quarter.
 - growing: The pass is not confirmed (state workload.alpha and
   workload.objects).
+- growing: The load is assumed to grow by 100% per year.
+- steady: No growth is known, so the load and the cost are constant.
 - growing and steady: The prices have no currency, and are added as they are.
 - growing and steady: The cost excludes storage and traffic.
-- steady: No growth is known, so the load and the cost are constant.
 - Summed: growing.toml and steady.toml.\
 """)
     assert str(pickle.loads(pickle.dumps(portfolio))) == str(portfolio)

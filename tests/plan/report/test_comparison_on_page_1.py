@@ -13,8 +13,8 @@ from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.report.actions import Urgency
 from scalemodel.plan.report.choice import alternative_text, chosen_alternative, comparison_with_fix
 from scalemodel.plan.report.first_page import summary
-from scalemodel.plan.report.page import page_parts
-from scalemodel.plan.report.sections import alternatives_sections
+from scalemodel.plan.report.page import page_parts, render_page
+from scalemodel.plan.report.sections import Status, alternatives_sections
 from scalemodel.plan.wording.text import per_year
 
 EQUAL_SHARE = "Each new region is assumed to get an equal share of the clients."
@@ -125,6 +125,47 @@ def test_a_cheaper_alternative_wins_only_if_it_lasts_as_long_as_the_planners_fix
     assert ("because cheaper ones run out sooner" in overview.decision) != lasts
     assert [reason.split('"')[1] for reason in overview.reasons] == ([] if lasts else ["other", "current"])
     assert all("March 2026" in reason for reason in overview.reasons[1:])
+
+
+@pytest.mark.slow
+def test_the_later_pages_follow_a_recommended_alternative():
+    plan = database(FASTER | {"slower": {"cluster": {"capacity": 1000}}}, {"growth": "200%", "as_of": "2026-01-01"})
+    parts = page_parts(plan, plan._ask)
+    (forecast,) = (section for section in parts["plan_sections"] if section.name == "forecast")
+    assert forecast.status == Status.REPLACED
+    assert plan.forecast().decision in forecast.reasons[0]
+    first_page, _, rest = render_page(**parts).partition("</header>")
+    assert "Order " not in rest.partition("<nav")[2].partition("</nav>")[0]
+    assert [reason.partition(":")[0] for reason in parts["summary"].comparison.reasons] == ['"slower" fails']
+    assert re.findall('<tr class="recommended"><th scope="row">(.*?)<', first_page) == ["faster"]
+    assert "growth of 200% per year" in first_page
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("nodes", "machine", "winner", "drawback"),
+    [
+        (15, "m6gd.4xlarge", "Other", "ARM instead of x86"),
+        (30, "r6a.4xlarge", "planner: 12 nodes", "needs a load test"),
+    ],
+)
+def test_a_cheaper_option_of_the_planner_is_explained_on_page_1(nodes, machine, winner, drawback):
+    """The planner recommends 12 of today's nodes. Fifteen of the alternative's cost less, and 30 cost more."""
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 20_000, "peak": 2, "data": "100 GB", "growth": "40%", "as_of": "2027-01-10"},
+        cluster={"nodes": 6, "zones": 3, "machine": "r6i.2xlarge"},
+        observed={"rate": 40_000, "nodes": 6, "machine": "r6i.2xlarge", "cpu": "60%"},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+        explore={"machine": ["r6i.2xlarge", machine]},
+        alternatives={"Other": {"cluster": {"nodes": nodes, "machine": "m6i.2xlarge"}}},
+    )
+    verdict = plan.evaluate()
+    assert min(verdict.options, key=lambda option: option.cost).label == machine
+    overview, _ = alternatives_sections(comparison_with_fix(plan, verdict), verdict)
+    assert overview.frame.iloc[overview.best_row, 0] == winner
+    assert any(machine in reason and drawback in reason for reason in overview.reasons)
+    assert overview.decision.startswith("Of the compared options")
 
 
 def test_a_pass_that_is_not_confirmed_does_not_meet_all_targets():

@@ -31,8 +31,7 @@ def comparison_with_fix(plan: BaseDescription, verdict: Verdict[Any]) -> Compari
     """Compare a plan with its alternatives, and with the change that the planner recommends.
 
     That change is sized for growth, so an option that runs out sooner does not beat it. An alternative that loses for
-    this reason gets a second row, in which it is sized for growth too. If an alternative wins, the plan is changed
-    for the sake of its cost. The planner's cheaper options then compete too, unless they have a drawback.
+    this reason gets a second row, in which it is sized for growth too.
     """
     comparison = replace(compare(plan), _must_last=True)
     if comparison._is_what_if:
@@ -45,46 +44,39 @@ def comparison_with_fix(plan: BaseDescription, verdict: Verdict[Any]) -> Compari
         fix = option.evaluation.recommended if option.name in outlasted else None
         if fix is not None and fix.disruption == "resize":
             comparison = _with_row(comparison, with_change(option, f"{option.name}, with {fix.label}", fix.change))
-    if chosen_alternative(comparison) is not None:
-        for rival, row in _cheaper_rivals(comparison, verdict):
-            if not _drawback(rival):
-                comparison = _with_row(comparison, row)
     return comparison
 
 
-def _cheaper_rivals(comparison: Comparison, verdict: Verdict[Any]) -> list[tuple[Option, ComparedOption]]:
-    """Return the planner's options that are not compared, cost less than the best one, and last as long."""
+def left_out_texts(comparison: Comparison, verdict: Verdict[Any]) -> list[str]:
+    """Name the cheapest of the planner's other options, with its drawback, if it would beat the best compared one."""
     if comparison._is_what_if or not comparison._passing:
         return []
+    rivals = [option for option in verdict.options if _would_win(option, comparison)]
+    if not rivals:
+        return []
+    option = min(rivals, key=lambda option: option.cost or 0.0)
+    cost = per_year(option.cost or 0.0, verdict._decision.words.currency)
+    return [f'The option "{option.label}" under "The current design" costs only {cost}, but {_drawback(option)}.']
+
+
+def _would_win(option: Option, comparison: Comparison) -> bool:
+    """Return whether an option of the planner is not compared, costs less than the best one, and lasts as long."""
     best = comparison._passing[0]
-    rivals = []
-    for option in verdict.options:
-        if option.change and option.cost is not None and best.cost is not None and option.cost < best.cost:
-            row = with_change(comparison.options[0], f"{option.label} (planner)", option.change)
-            is_better = is_cheaper(row._record, best) and row._record.lifetime >= best.lifetime
-            if is_better and row.plan not in comparison._first_by_plan:
-                rivals.append((option, row))
-    return rivals
+    if not option.change or option.cost is None or best.cost is None or option.cost >= best.cost:
+        return False
+    row = with_change(comparison.options[0], option.label, option.change)
+    is_compared = row.plan in comparison._first_by_plan
+    return not is_compared and is_cheaper(row._record, best) and row._record.lifetime >= best.lifetime
 
 
 def _drawback(option: Option) -> str:
-    """Say what speaks against an option of the planner, besides the work of changing to it. Empty if nothing does."""
+    """Say why the planner does not recommend one of its options."""
     if option.tradeoffs:
         return f"has a trade-off: {listed(option.tradeoffs)}"
     if option.chance is not None and option.chance < MIN_CHANCE_TO_LEAD:
         return f"has only a {option.chance:.0%} chance of meeting the targets"
-    return "needs a redesign" if option.disruption == "redesign" else ""
-
-
-def left_out_texts(comparison: Comparison, verdict: Verdict[Any]) -> list[str]:
-    """Say why the best option is chosen over the cheapest of the planner's other options that last as long."""
-    options = [option for option, _ in _cheaper_rivals(comparison, verdict)]
-    if not options:
-        return []
-    option = min(options, key=lambda option: option.cost or 0.0)
-    cost = per_year(option.cost or 0.0, verdict._decision.words.currency)
-    reason = _drawback(option) or ("needs a migration" if option.disruption == "migrate" else "saves little")
-    return [f'The option "{option.label}" under "The current design" costs only {cost}, but {reason}.']
+    work = {"migrate": "needs a migration", "redesign": "needs a redesign"}
+    return work.get(option.disruption, "the planner prefers its own fix")
 
 
 def failure_texts(comparison: Comparison) -> list[str]:
