@@ -65,7 +65,8 @@ def as_orders(steps: Sequence[Step]) -> list[Step]:
     due_steps = list(takewhile(lambda step: step.order.is_due and not isinstance(step, ScaleDown), steps))
     if len(due_steps) < 2:
         return list(steps)
-    first, last = due_steps[0], due_steps[-1]
+    first = due_steps[0]
+    last = due_steps[-1]
     added_costs = [step.added_cost for step in due_steps if step.added_cost is not None]
     joint_step = first._replace(
         size=last.size,
