@@ -207,6 +207,8 @@ def test_a_rise_of_orders_that_began_before_the_last_quarter_is_growth(months_ah
         [100, 100, 130, 180, 100],
         [100, 100, 100, 130, 180],
         [*[100] * 8, 130, 180, 100, 100],
+        [100, 120, 150, 180, 100],
+        [100, 120, 150, 180, 100, 100],
     ],
 )
 def test_a_sale_in_a_short_budget_sets_neither_the_growth_nor_the_later_level(figures):

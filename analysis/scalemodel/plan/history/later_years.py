@@ -4,7 +4,8 @@ The growth is that of the first year. With less than a year ahead, it is the med
 rows, or the lasting rise ahead if that is more. So a past launch or a sale does not set it.
 
 One or two months that are over 10% above or below those around them are a season, if they are in the last 12 rows. At
-the end of the file, they set neither the growth nor the later level, unless `_ends_with_launch` holds.
+the end of the file, they set neither the growth nor the later level, unless `_ends_with_launch` or
+`_ends_after_season` holds.
 
 A rise and a fall of over 10% in the last 12 or 13 rows, each over several months, are a season too. Each later year
 repeats their shape. With less than a year ahead, the growth is then that over these rows.
@@ -57,6 +58,8 @@ def later_years(logs: Floats, months_ahead: int, *, is_level: bool = False) -> L
     offsets = _unusual_offsets(logs)
     if _ends_with_launch(offsets, is_level=is_level):
         offsets[-2:] = 0
+    if has_returned := _ends_after_season(logs, offsets):
+        offsets[-2:] = np.maximum(offsets[-2:], 0)
     if has_season := _has_season((logs - offsets)[-13:]):
         steepest_step = np.abs(np.diff(logs - offsets)[-12:]).max()
         offsets[np.abs(offsets) < steepest_step] = 0  # these are the curve of the season
@@ -68,6 +71,8 @@ def later_years(logs: Floats, months_ahead: int, *, is_level: bool = False) -> L
     elif months_ahead < 12:
         lasting_level = usual[-1] if is_level else _lasting_level(usual)
         change = _change_of_short_budget(last_year, lasting_level - usual[today])
+        if has_returned:
+            change = min(change, _yearly_change(last_year))
     elif months_ahead == 12 and offsets[-1]:
         change = usual[-1] - usual[today]
     else:
@@ -125,6 +130,11 @@ def _ends_with_launch(offsets: Floats, *, is_level: bool) -> bool:
         return False
     year_before = offsets[-14:-12]
     return bool(year_before.max() <= 0) if len(year_before) else is_level
+
+
+def _ends_after_season(logs: Floats, offsets: Floats) -> bool:
+    """Return whether low last rows are back at a level of the half year before. The months between were then busy."""
+    return bool(offsets[-2:].min() < 0 and logs[-2:].min() >= logs[-7:-2].min())
 
 
 def _has_season(logs: Floats) -> bool:
