@@ -136,6 +136,8 @@ def test_the_load_of_a_store_in_a_system_is_rescaled_for_other_replicas(tmp_path
     )
     doubled = plan.replace(**{"db.replicas": 6 * len(regions)})
     restored = doubled.replace(**{"db.replicas": 3 * len(regions)})
+    saved = read_plan(doubled.to_toml(tmp_path / "doubled.toml"))
+    assert fullest(saved.system.parts["db"].rules) == pytest.approx(800, rel=0.05)
     plans = plan, doubled, doubled.replace(**{"web.nodes": 6}), restored
     assert [fullest(one.system.parts["db"].rules) for one in plans] == pytest.approx([400, 800, 800, 400], rel=0.05)
 

@@ -1,5 +1,6 @@
 """The size of the data that the `Load` of a listing measures, beside the size that a plan states."""
 
+import math
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Self
@@ -99,6 +100,15 @@ class ListedData:
             return self
         planned = (stored_bytes(design, workload) or 0.0) / design.replicas
         return replace(self, has_shares=max(self.replica_bytes.values(), default=0.0) >= MIN_LISTED_SHARE * planned)
+
+    def needs_saving(self, design: Design, workload: Workload, *, states_data: bool) -> bool:
+        """Return whether the disks hold `size`, which a file with this design would no longer find in its listing."""
+        if ListedData().of_design(design).size >= self.size:
+            return False
+        if states_data:
+            return bool(design._load_factors)
+        planned = (stored_bytes(design, workload) or 0.0) / design.replicas
+        return math.isclose(planned, self.size, rel_tol=1e-3)  # the default size is rounded to whole objects
 
     def applied_to(self, design: Design, workload: Workload) -> Design:
         """Return a design whose disks hold at least the listed bytes of their replicas."""
