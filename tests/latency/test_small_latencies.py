@@ -9,7 +9,7 @@ import pytest
 
 from scalemodel.errors import InputError
 from scalemodel.latency import Discrete, PhaseType
-from scalemodel.latency._kernels import phases
+from scalemodel.latency._kernels import panels, phases
 from scalemodel.latency._kernels.phases import survival
 
 
@@ -30,6 +30,15 @@ def test_each_time_needs_a_weight(weights):
 def test_python_takes_only_little_work(states, times, needs_kernel, monkeypatch):
     monkeypatch.setattr(survival, "as_written", lambda *_: "computed")
     assert (survival.few(np.zeros(times), np.eye(states)[0]) is NotImplemented) == needs_kernel
+
+
+@pytest.mark.parametrize(("times", "needs_kernel"), [(3, False), (5000, True)])
+def test_python_looks_up_only_few_times_in_a_long_table(times, needs_kernel, monkeypatch):
+    monkeypatch.setattr(panels.tails, "_left", 10.0)
+    monkeypatch.setattr(panels.tails, "_is_saved", False)
+    monkeypatch.setattr(panels.tails, "as_written", lambda *_: "Python")
+    monkeypatch.setattr(panels.tails, "_run", lambda *_: "kernel")
+    assert panels.tails(np.zeros((400, 25)), np.zeros(times), False) == ("kernel" if needs_kernel else "Python")
 
 
 def test_python_and_the_kernel_give_phases_the_same_bits():

@@ -16,6 +16,7 @@ from scalemodel.units import ms
 
 REPLICA = Exponential(20 * ms)
 TRIPS = {("a", "b"): 5 * ms, ("a", "c"): 30 * ms, ("b", "c"): 18 * ms}
+SLOW_WITHIN = TRIPS | {(region, region): 6 * ms for region in "abc"}
 
 
 @pytest.mark.parametrize(
@@ -26,11 +27,36 @@ TRIPS = {("a", "b"): 5 * ms, ("a", "c"): 30 * ms, ("b", "c"): 18 * ms}
         ({"a": 3, "b": 5, "c": 4}, "EACH_QUORUM", {"with_coordinator": False}),
         ({"a": 5, "b": 3}, "LOCAL_QUORUM", {}),
         ({"a": 1, "b": 2, "c": 1}, "ONE", {"targets": {"tolerate": "region"}}),
+        pytest.param(
+            {"a": 1, "b": 1},
+            "ONE",
+            {"round_trips": SLOW_WITHIN, "targets": {"tolerate": "node"}},
+            id="only a remote coordinator adds its trip",
+        ),
+        pytest.param(
+            {"a": 1, "b": 3},
+            "ONE",
+            {
+                "round_trips": SLOW_WITHIN,
+                "targets": {"tolerate": "region"},
+                "send_to": "all",
+                "with_coordinator": False,
+            },
+            id="fewer replicas are left at the same distance",
+        ),
+        pytest.param(
+            {"a": 1, "b": 7},
+            "LOCAL_QUORUM",
+            {"round_trips": TRIPS | {("a", "a"): 25 * ms}, "with_coordinator": False},
+            id="one region has the slower median and another the slower tail",
+        ),
     ],
 )
 def test_each_percentile_is_the_maximum_over_all_clients_and_outages(replicas, level, options, monkeypatch):
     def table():
-        return compare_replicas(REPLICA, replicas=replicas, levels=[level], round_trips=TRIPS, **options).to_frame()
+        return compare_replicas(
+            REPLICA, replicas=replicas, levels=[level], **{"round_trips": TRIPS} | options
+        ).to_frame()
 
     shortened = table()
     monkeypatch.setattr(figures, "_possibly_slowest", lambda stores, _: stores)
