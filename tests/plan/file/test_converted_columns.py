@@ -29,6 +29,20 @@ def test_a_fast_store_is_read_in_milliseconds_without_a_warning(column):
     assert latency.kth_of(1, [column]).quantile(0.5) == pytest.approx(0.0004)
 
 
+@pytest.mark.parametrize(
+    ("column", "reading"),
+    [
+        (SAMPLES.rename("latency_us") / 1000, "0.2 means 200 ns"),
+        (PERCENTILES / 1000, "0.02 means 20 µs"),
+        (pd.Series([0.02] * 9 + [0.15, 0.25], name="latency_ms").value_counts(), "0.02 means 20 µs"),
+    ],
+)
+def test_a_median_below_that_of_a_fast_store_is_warned_about_once(column, reading):
+    with pytest.warns(UserWarning, match=reading) as caught:
+        latency.kth_of(1, [column, column])
+    assert [warning.filename for warning in caught] == [__file__]
+
+
 def test_a_divided_column_of_a_fast_store_is_refused():
     with pytest.raises(InputError, match="may be in seconds already"):
         holds(pd.Series([1.0, 1.5, 4.0], name="write_ms") / 1000)
