@@ -212,6 +212,12 @@ def test_the_headline_names_the_smallest_failure_that_loses_acknowledged_writes(
     assert plan.data_loss().decision.startswith(f"The failure of {failure} can lose acknowledged writes. ")
 
 
+def test_aurora_loses_writes_with_the_nodes_of_its_storage():
+    """A write waits for four of six copies, however many instances there are."""
+    plan = Plan.of(system="aurora", workload={"rate": 100}, cluster={"nodes": 2, "zones": 2, "capacity": 9000})
+    assert "The failure of 4 storage nodes or a region can lose" in plan.data_loss().decision
+
+
 def test_dynamodb_keeps_acknowledged_writes_through_a_zone_failure():
     """A write waits for two of three replicas, which are in different zones."""
     plan = Plan.of(system="dynamodb", workload={"rate": 100})
