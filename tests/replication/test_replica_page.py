@@ -49,14 +49,21 @@ def test_without_a_best_design_all_are_accounted_for(tmp_path):
     *reasons, others = page.lists["Why the other designs fail"]
     count = len(comparison.to_frame()) - len(reasons) - 1
     assert others.startswith(f'Of {count} further designs, {count} miss "read p99"')
+    assert others.endswith("A design can miss several targets.")
 
 
 @pytest.mark.slow
 def test_names_of_regions_stay_text(tmp_path):
-    name = '<script>alert("x")</script> &amp;'
+    name = '<script>alert("x")</script> &amp; `old` $5 $6'
     page = page_of(tmp_path, replicas=3, levels=["QUORUM"], round_trips={(name, "eu"): "80 ms"})
     assert "script" not in page.tags
     assert f"Round trips: 80 ms between {name} and eu." in page.lists["Assumptions"]
+
+
+@pytest.mark.slow
+def test_the_cheapest_of_the_designs_without_downtime_is_named(tmp_path):
+    page = page_of(tmp_path, replicas=[3], regions=[1, 3, 5], levels=["QUORUM"], round_trips="20 ms")
+    assert any(text.startswith("With 3+3+3 replicas at QUORUM, the downtime") for text in page.lists[GIVES_UP])
 
 
 def test_another_file_stays(tmp_path):

@@ -24,8 +24,8 @@ class ComparisonPage(NamedTuple):
         Why each other option loses. Without a best option, the heading says something else.
     table, best_row : DataFrame, int or None
         A formatted row for each option, and the position of the best one.
-    chart : str
-        The result of `picture`.
+    chart, wide_chart : str
+        Results of `picture`. If there is a wide chart, only a phone shows the other.
     """
 
     title: str
@@ -41,6 +41,7 @@ class ComparisonPage(NamedTuple):
     chart_description: str
     assumptions: Sequence[str]
     warnings: Sequence[str] = ()
+    wide_chart: str = ""
 
     def html(self) -> str:
         """Return the page."""

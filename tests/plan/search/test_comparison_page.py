@@ -39,6 +39,7 @@ def test_the_page_explains_each_option(tmp_path):
     assert "70%" in targets
     assert "tolerated" not in targets
     assert [source.partition(";")[0] for source in page.sources] == ["data:image/svg+xml"]
+    assert "picture" in page.tags
 
 
 @pytest.mark.slow
@@ -71,12 +72,45 @@ def test_many_options_keep_the_first_and_the_nearest_to_the_best(tmp_path):
 
 @pytest.mark.slow
 def test_names_stay_text(tmp_path):
-    name = r"""<script>alert("x")</script> &amp; '$\nofunction$'"""
+    name = r"""<script>alert("x")</script> &amp; `old` '$\nofunction$'"""
     plan = PLAN.replace(title=name)
     page = page_of(compare({name: plan, f"{name}2": plan.replace(nodes=3)}), tmp_path)
     assert "script" not in page.tags
     assert page.rows[0][0] == name
     assert page.lists[LOSERS][0].startswith(f'"{name}2" fails')
+
+
+@pytest.mark.slow
+def test_the_choice_gives_up_the_saving_of_a_riskier_option(tmp_path):
+    page = page_of(compare({"safe": PLAN, "risky": PLAN.replace(nodes=5, consistency="ONE")}), tmp_path)
+    assert page.lists[GIVES_UP] == ['"risky" offers a saving of 1,000/year.']
+    assert "can lose acknowledged writes" in page.lists[LOSERS][0]
+
+
+@pytest.mark.slow
+def test_without_prices_an_option_loses_by_its_nodes(tmp_path):
+    web = {"nodes": 2, "workers": 4, "latency": "5 ms"}
+    plan = Plan.of(requests={"get": {"rate": 900, "service": "web"}}, services={"web": web})
+    (reason,) = page_of(plan.compare(**{"services.web.nodes": [2, 4]}), tmp_path).lists[LOSERS]
+    assert reason.endswith("It has 4 nodes (instead of 2).")
+
+
+@pytest.mark.slow
+def test_the_page_explains_its_cells_of_lost_writes(tmp_path):
+    """Kafka waits for three replicas, or for two while one lags. With two zones, one has two of the replicas."""
+    cluster = {"nodes": 6, "zones": 2, "capacity": 9000}
+    kafka = Plan.of(system="kafka", workload={"rate": 100}, cluster=cluster, placement={"min_in_sync": 2})
+    aurora = Plan.of(system="aurora", workload={"rate": 100}, cluster=cluster | {"nodes": 2})
+    page = page_of(compare({"Kafka": kafka, "Aurora": aurora}), tmp_path)
+    assert "2–3 nodes or a zone" in page.rows[0]
+    assert "Where a range of failures" in page.text
+    assert '"Aurora": "Writes lost with" counts the nodes of the shared storage' in page.text
+
+
+@pytest.mark.slow
+def test_the_page_states_the_growth_that_ends_the_choice(tmp_path):
+    page = page_of(GROWING.compare(nodes=[6, 12]), tmp_path)
+    assert "The load is assumed to grow by 100% per year." in page.lists["Assumptions"]
 
 
 def test_another_file_stays(tmp_path):

@@ -28,10 +28,11 @@ def tradeoffs(shown: Sequence[Row], rows: Sequence[Row]) -> Iterator[str]:
     stops += [f"a {level}" for level in ("zone", "region") if not best[f"survives_{level}"]]
     yield f"Some requests can stop with the failure of {' or '.join(stops)}."
     passing = [row for row in shown if row["holds"]]
-    safest = min(passing, key=shown_downtime)
-    if downtime_text(safest) != downtime_text(best):
+    least_downtime = downtime_text(min(passing, key=shown_downtime))
+    safest = min((row for row in passing if downtime_text(row) == least_downtime), key=cost_rank)
+    if least_downtime != downtime_text(best):
         yield (
-            f"With {design_name(safest, rows)}, the downtime would be {downtime_text(safest)} per year "
+            f"With {design_name(safest, rows)}, the downtime would be {least_downtime} per year "
             f"(instead of {downtime_text(best)})."
         )
     fastest = min(passing, key=slower_p99)
@@ -61,7 +62,8 @@ def _others_text(rows: Sequence[Row]) -> str:
     counts = [f'{count:,} {"misses" if count == 1 else "miss"} "{key}"' for key, count in misses.most_common()]
     if passing_count := sum(row["holds"] for row in rows):
         counts.append(f"{passing_count:,} {'passes but ranks' if passing_count == 1 else 'pass but rank'} lower")
-    return f"Of {counted(len(rows), 'further design')}, {', '.join(counts)}."
+    overlap = " A design can miss several targets." if misses.total() + passing_count > len(rows) else ""
+    return f"Of {counted(len(rows), 'further design')}, {', '.join(counts)}.{overlap}"
 
 
 def _ranking_clause(row: Row, best: Row) -> str:

@@ -8,14 +8,14 @@ from typing import NamedTuple
 
 from ...._base.terminal import COLUMN_GAP, WIDTH
 from ...._io.toml import printable
-from ...._planner.situations import LEVELS
+from ...._planner.situations import LEVELS, Level
 from ....display import format_count, format_share, format_time
 from ....units import ms
 from ...cluster_model.state.bill import PART_LABELS
 from ...cluster_model.state.guarantees import FRESH, Guarantees
 from ...evaluation.display.table import UNCONFIRMED_MARK, TableEntry
 from ...evaluation.figures import headroom_text
-from ...wording.text import counted, joined, listed
+from ...wording.text import joined, listed
 from .comparison_rows import (
     NO_SIZE_MARK,
     downtime_text,
@@ -86,7 +86,7 @@ def columns_of(options: Sequence[EvaluatedOption]) -> list[Column]:
         levels = _levels(options)
         columns.append(column("stale\nreads", stale_text))
         lost = column("writes\nlost\nwith", lambda option: _lost_writes_text(option, levels))
-        narrow = column(lost.head, lambda option: _lost_writes_text(option, levels, separator=", "))
+        narrow = column(lost.head, lambda option: _lost_writes_text(option, levels).replace(" or a ", ", "))
         columns.append(lost._replace(narrow=narrow))
     columns += [extra._replace(is_optional=True) for extra in _optional_columns(options) if extra.differs]
     verdicts = list(map(verdict_entry, options))
@@ -149,7 +149,7 @@ def stale_share_text(share: float) -> str:
     return format_share(share, 1 if share < 0.001 else 2)
 
 
-def _levels(options: Sequence[EvaluatedOption]) -> Sequence[str]:
+def _levels(options: Sequence[EvaluatedOption]) -> Sequence[Level]:
     return LEVELS if has_regions(options) else LEVELS[:-1]
 
 
@@ -158,15 +158,9 @@ def _weakest_store(option: EvaluatedOption) -> Guarantees:
     return min(stores, key=lambda store: (store.min_durable_levels, store.min_write_copies, store.write_copies))
 
 
-def _lost_writes_text(option: EvaluatedOption, levels: Sequence[str], separator: str = " or a ") -> str:
+def _lost_writes_text(option: EvaluatedOption, levels: Sequence[Level]) -> str:
     """Write the fewest failed nodes that can lose a write of some store, and the zone or region that can too."""
-    if not option.figures.stores:
-        return ""
-    weakest = _weakest_store(option)
-    if 0 < weakest.min_durable_levels < len(levels):
-        return f"{counted(weakest.min_write_copies, 'node')}{separator}{levels[weakest.min_durable_levels]}"
-    nodes = counted(weakest.write_copies, "node")
-    return f"{weakest.min_write_copies}–{nodes}" if weakest.min_write_copies < weakest.write_copies else nodes
+    return _weakest_store(option).lost_writes_text(levels) if option.figures.stores else ""
 
 
 def legend_of(options: Sequence[EvaluatedOption]) -> str:
