@@ -66,6 +66,11 @@ def test_the_cheapest_of_the_designs_without_downtime_is_named(tmp_path):
     assert any(text.startswith("With 3+3+3 replicas at QUORUM, the downtime") for text in page.lists[GIVES_UP])
 
 
+def test_a_missed_downtime_is_not_shown_as_equal_to_its_target():
+    comparison = compare_replicas(REPLICA, replicas=7, levels=["QUORUM"], targets={"availability": "99.99%"})
+    assert comparison.title.endswith("is down slightly more than the target of 53 min per year")
+
+
 def test_another_file_stays(tmp_path):
     path = tmp_path / "notes.html"
     path.write_text("mine", encoding="utf-8")

@@ -124,6 +124,7 @@ def test_another_file_stays(tmp_path):
 def test_the_headline_says_if_the_choice_lasts_less_than_the_horizon():
     # Six nodes are 50% busy. A load that doubles in a year reaches 70% after 12 log2(1.4) = 5.8 months, in month 6.
     assert GROWING.compare(nodes=[6, 12]).title.endswith(", but it lasts only 6 months")
+    assert GROWING.replace(rate=6290).compare(nodes=[6, 12]).title.endswith(", but it lasts less than a month")
     assert "last" not in GROWING.compare(nodes=[12, 15]).title
     assert "last" not in PLAN.compare(nodes=[6, 12]).title
 
