@@ -103,14 +103,38 @@ def test_an_order_adds_the_price_of_its_nodes_in_the_text_the_frame_and_the_json
         ),
     ],
 )
-def test_each_month_of_the_budget_is_todays_cost_plus_the_added_costs(build):
+@pytest.mark.parametrize("on_demand", [None, 2])
+def test_each_month_of_the_budget_is_todays_cost_plus_the_added_costs(build, on_demand):
     plan = build()
-    portfolio = sm.forecast([plan])
+    portfolio = sm.forecast([plan], on_demand=on_demand)
     (months,) = (forecast.to_frame() for forecast in portfolio.forecasts.values())
     expected = plan.evaluate().cost / 12 + added_until(portfolio, months["date"])
     assert expected.max() > plan.evaluate().cost / 12
     assert months["cost"].tolist() == pytest.approx(expected)
     assert portfolio.totals["cost"].item() == pytest.approx(expected.sum())
+
+
+def test_an_order_beyond_the_reservation_is_priced_on_demand():
+    """Only the 11th node is needed for more than half of the year, so the others cost twice as much."""
+    forecast = cluster().forecast(on_demand=2)
+    added_costs = [1200, *5 * [2400]]
+    assert forecast.reserved_nodes == 11
+    assert forecast.steps["added_cost"].tolist() == pytest.approx(added_costs)
+    assert forecast.steps["cost"].tolist() == pytest.approx(12_000 + np.cumsum(added_costs))
+    assert [row["added_cost"] for row in forecast.to_dict()["steps"]] == pytest.approx(added_costs)
+    for text in (str(forecast), forecast.full_text(), forecast._repr_mimebundle_()["text/markdown"]):
+        assert text.count("+2,400") == 5
+
+
+def test_the_second_years_reservation_explains_the_rest_of_the_budget():
+    portfolio = sm.forecast([cluster()], months=14, on_demand=2)
+    (forecast,) = portfolio.forecasts.values()
+    months = forecast.to_frame()
+    saving = 1200 * (months["nodes"][11] - 11)
+    expected = 1000 + added_until(portfolio, months["date"]) - saving / 12 * (months.index >= 12)
+    assert months["cost"].tolist() == pytest.approx(expected)
+    for answer in (forecast, portfolio):
+        assert f"saves {saving:,} per year in January 2027" in " ".join(str(answer).split())
 
 
 def test_the_nodes_of_an_event_are_added_and_given_back_on_demand():

@@ -56,7 +56,7 @@ class PortfolioAnalysis:
         entries = []
         for member in self.members:
             calendar = replace(member.outlook.calendar, start=self.start)
-            for step in member.outlook.table.steps:
+            for step in member.forecast._analysis.steps:
                 deadline = calendar.deadline(step.month, member.outlook.timeline.lead_time or 0.0)
                 entries.append((member, step if isinstance(step, ScaleDown) else step._replace(order=deadline)))
         return sorted(entries, key=lambda entry: entry[1].order.key)

@@ -16,7 +16,7 @@ from ..forecasting import step_wording
 from ..forecasting.limit_wording import limit_columns
 from ..forecasting.outlook import plan_outlook
 from ..forecasting.steps import ScaleDown, Step, as_orders
-from ..forecasting.wording import assumed_growth, deciding_spikes, growth_caveats
+from ..forecasting.wording import assumed_growth, deciding_spikes, growth_caveats, renewals
 from ..history.months import month_name, month_of
 from ..wording.note import texts_of
 from ..wording.text import counted, joined, listed, money
@@ -210,6 +210,7 @@ def _assumptions(analysis: PortfolioAnalysis, member: PlanForecast) -> Iterator[
         yield f"The prices have no currency, and are added {'apart' if len(analysis.totals) > 1 else 'as they are'}."
     if set(bill.basis) - {ASSUMED_PRICE, STATED_PRICE}:  # the kinds of list prices differ severalfold
         yield basis_text(bill)
+    yield renewals(member.outlook, member.forecast._analysis.budget)
     if bill.unpriced:
         yield f"The cost excludes {unpriced_text(bill.unpriced)}."
     if plan_outlook(member.plan) is not None and member.plan._timeline.start is None:
