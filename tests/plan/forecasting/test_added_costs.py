@@ -9,6 +9,7 @@ from even_plans import PER_NODE
 
 import scalemodel as sm
 from scalemodel import Plan
+from scalemodel.plan.report.first_page import summary
 
 TODAY = "2026-01-01"
 DOUBLING = {"rate": 12_000, "peak": 1, "growth": "100%", "as_of": TODAY}
@@ -195,3 +196,10 @@ def test_several_plans_name_the_growth_of_each(growth, text):
     assert first == "A: The load is assumed to grow by 100% per year."
     assert second.startswith("B: ")
     assert text in second
+
+
+@pytest.mark.slow
+def test_page_1_names_planned_figures_that_come_from_a_series():
+    growth = pd.Series(range(40, 53), pd.period_range("2026-01", periods=13, freq="M"))
+    first_page = summary(cluster(DOUBLING | {"growth": growth}).evaluate(), "")
+    assert any("planned figures until January 2027" in note.text for note in first_page.assumptions)

@@ -134,6 +134,8 @@ def test_the_later_pages_follow_a_recommended_alternative():
     (forecast,) = (section for section in parts["plan_sections"] if section.name == "forecast")
     assert forecast.status == Status.REPLACED
     assert plan.forecast().decision in forecast.reasons[0]
+    assert "and run any others on demand" in plan.forecast().full_text().replace("\n  ", " ")
+    assert not any("run any others on demand" in reason for reason in forecast.reasons)
     first_page, _, rest = render_page(**parts).partition("</header>")
     assert "Order " not in rest.partition("<nav")[2].partition("</nav>")[0]
     assert [reason.partition(":")[0] for reason in parts["summary"].comparison.reasons] == ['"slower" fails']

@@ -112,7 +112,7 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
         chart_caption=caption,
         assumptions=[note for note in assumptions if not names_key(note.text)],
         last_line=last_line(notes, with_keys=False),
-        growth="" if outlook is None else wording.basis(outlook),
+        growth="" if outlook is None else _growth_text(outlook),
     )
 
 
@@ -253,11 +253,17 @@ def _yearly_cost_figure(outlook: Outlook) -> dict[str, str]:
     return {"Cost of the next 12 months": cost}
 
 
+def _growth_text(outlook: Outlook) -> str:
+    """Say what the forecast is made from. If that names a key, which page 1 must not, say only how the load grows."""
+    basis = wording.basis(outlook)
+    return wording.assumed_growth(outlook) if names_key(basis) else basis
+
+
 def _forecast_assumptions(outlook: Outlook) -> list[str]:
     """Say what the forecast assumes."""
     timeline = outlook.timeline
     calendar = outlook.calendar
-    assumptions = [wording.basis(outlook), wording.deciding_spikes(outlook, with_keys=False)]
+    assumptions = [_growth_text(outlook), wording.deciding_spikes(outlook, with_keys=False)]
     if timeline.events:
         demand = outlook.model.demand
         events = [

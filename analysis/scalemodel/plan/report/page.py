@@ -33,7 +33,6 @@ from .sections import (
     answer_section,
     judged,
     question_section,
-    replaced,
     resources_section,
     with_keys_moved,
 )
@@ -170,14 +169,9 @@ def _plan_sections(
     is_cluster = isinstance(plan, ClusterDescription)
     sections = []
     if is_cluster or verdict._decision.outlook is not None:
-        forecast = question_section(QUESTIONS["forecast"], ask, verdict)
+        forecast = question_section(QUESTIONS["forecast"], ask, verdict, is_replaced=is_replaced)
         needs_order = forecast.status == Status.QUIET and any(action.urgency == Urgency.TARGETS for action in actions)
-        outlook = verdict._decision.outlook
-        if is_replaced and outlook is not None and (outlook.steps or outlook.dead_end is not None):
-            forecast = replaced(forecast)
-        elif needs_order and not is_replaced:
-            forecast = forecast._replace(status=Status.ACTION)
-        sections.append(forecast)
+        sections.append(forecast._replace(status=Status.ACTION) if needs_order and not is_replaced else forecast)
     if not is_cluster and verdict._decision.outlook is not None:  # otherwise page 1 has the diagram
         diagram = picture(evaluation.plot().set(title="")[0].axes)
         question = "How busy is each component?"

@@ -13,6 +13,7 @@ from ...errors import InputError
 from ..evaluation.display.resource_use import ResourceUse
 from ..evaluation.verdict import Verdict
 from ..forecasting.limit_wording import LIMITS_CAPTION
+from ..forecasting.wording import reserve
 from ..questions import QUESTIONS, Question, Result
 from ..questions.answer.advice import Reminder, horizon_clause
 from ..questions.answer.analysis import Analysis
@@ -69,12 +70,18 @@ class ReportSection(NamedTuple):
     best_row: int | None = None
 
 
-def question_section(question: Question, ask: Ask, verdict: Verdict[Any]) -> ReportSection:
-    """Return what the page shows of a question about a cluster, or why the plan cannot answer it."""
+def question_section(
+    question: Question, ask: Ask, verdict: Verdict[Any], *, is_replaced: bool = False
+) -> ReportSection:
+    """Return what the page shows of a question about a cluster, or why the plan cannot answer it.
+
+    The plan `is_replaced` if the report recommends one of its alternatives.
+    """
     try:
         answer = ask(question.name)
         if isinstance(answer, Forecast):
-            return _forecast_section(question, answer)
+            section = _forecast_section(question, answer)
+            return _replaced(section, answer) if is_replaced else section
         return judged(answer_section(question.asks, answer), question.name, answer, verdict, of_system=False)
     except InputError as error:
         return ReportSection(question.asks, f"No answer: {error}", status=Status.UNANSWERED)
@@ -100,11 +107,16 @@ def _forecast_section(question: Question, answer: Forecast) -> ReportSection:
     )
 
 
-def replaced(section: ReportSection) -> ReportSection:
-    """Return the forecast of a plan whose orders are not to be placed, because an alternative is recommended."""
+def _replaced(section: ReportSection, answer: Forecast) -> ReportSection:
+    """Return the forecast of a plan that an alternative replaces, so that nothing is ordered or reserved for it."""
+    outlook = answer._outlook
+    advice = reserve(outlook, answer._analysis.reservation)
+    reasons = tuple(filter(None, (reason.replace(advice, "").strip() for reason in section.reasons)))
+    if not outlook.steps and outlook.dead_end is None:
+        return section._replace(reasons=reasons)
     return section._replace(
         decision="The recommendation replaces the orders for the current design",
-        reasons=(f"Without it: {section.decision}.", *section.reasons),
+        reasons=(f"Without it: {section.decision}.", *reasons),
         status=Status.REPLACED,
     )
 
