@@ -62,7 +62,7 @@ PRIMARY = Plan.of(
 
 def test_the_cost_of_a_step_names_its_load():
     forecast = PRIMARY.forecast()
-    assert "cost/year at that time" in str(forecast)
+    assert re.search(r"cost/year at .*\n.* that time\n", str(forecast))
     assert "cost/year at that time" in forecast._part("steps")._repr_html_()
     assert "cost/year" in forecast._part("steps").to_frame()
 

@@ -80,7 +80,7 @@ def test_each_dated_event_gets_a_step():
     assert answer["numbers"]["limit"] == pytest.approx(plan.headroom()._numbers["alert_rate"], rel=0.006)
     evaluation = plan.evaluate()
     assert evaluation.to_dict()["forecast"]["steps"] == answer["steps"]
-    assert re.search(r"November 2027 +15 +Black Friday\n", str(evaluation))
+    assert re.search(r"November 2027 +15 +\+\$18,000 +Black Friday\n", str(evaluation))
 
 
 @pytest.fixture(scope="module")

@@ -100,7 +100,8 @@ def test_a_notebook_shows_each_figure_that_a_forecast_prints(forecast):
 @pytest.mark.slow
 def test_the_name_of_an_event_stays_text_in_the_table_of_a_notebook():
     plan = cluster({"rate": 10_000, "growth": 0.1}).replace(events={"<b>a|[b](c)": {"times": 2, "in": "4 months"}})
-    rows = [line for line in plan.forecast()._repr_mimebundle_()["text/markdown"].splitlines() if line[:1] == "|"]
+    rows = plan.forecast()._repr_mimebundle_()["text/markdown"].split("\n\n")[1].splitlines()
+    assert rows[0].startswith("| needed by |")
     assert len({row.count("|") for row in rows}) == 1
     assert "&#60;b>a&#124;&#91;b&#93;(c)" in "".join(rows)
 

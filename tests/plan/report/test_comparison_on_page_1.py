@@ -92,7 +92,9 @@ def test_the_recommendation_is_the_best_row_with_its_size_and_cost(nodes):
     assert (best is alternative) == (nodes == 3) == page.recommends_alternative
     assert re.search(rf"\b{best.nodes} (r6i.8xlarge )?nodes", page.recommendation)
     assert per_year(best.cost, "USD") in page.recommendation
-    assert page.comparison.decision.startswith('"bigger"' if best is alternative else f'"planner: {fix.label}"')
+    opening = '"bigger"' if best is alternative else f'Of the compared options, "planner: {fix.label}"'
+    assert page.comparison.decision.startswith(opening)
+    assert any("reads may be stale" in reason for reason in page.comparison.reasons) == (best is fix)
     assert len(page.comparison.frame) == 3
     assert any(option.recommended for option in page.options) <= (best is fix)
     (action,) = (action for action in parts["actions"] if action.urgency == Urgency.TARGETS)
