@@ -97,7 +97,8 @@ def _risks_text(row: Row, rows: Sequence[Row]) -> str:
 
 def _miss_text(row: Row, key: str, targets: DesignTargets) -> str:
     if key == "availability":
-        downtime, allowed = downtime_text(row), format_time(targets.allowed_minutes * minutes)
+        downtime = downtime_text(row)
+        allowed = format_time(targets.allowed_minutes * minutes)
         if downtime == allowed:
             return f"is down slightly more than the target of {allowed} per year"
         return f"is down {downtime} per year (target {allowed})"
