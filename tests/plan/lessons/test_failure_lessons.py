@@ -127,7 +127,7 @@ def test_the_first_answer_lists_no_pauses_for_a_plan_without_an_election(tmp_pat
 @pytest.mark.parametrize(("restore_fails", "years"), [(0.1, "200"), (0.01, "2,000")])
 def test_the_first_answer_on_data_loss_counts_the_failed_restores(restore_fails, years):
     answer = Plan.of(**EVEN).data_loss(mistakes=0.05, outages=0, restore_fails=restore_fails)
-    assert answer.parts["causes"].markdown.endswith(f"loss from any cause is expected once every {years} years.")
+    assert answer.parts["causes"].markdown.endswith(f"any loss is expected once every {years} years.")
 
 
 def test_the_first_answer_on_retries_names_the_default_clients_only_if_it_rests_on_them():

@@ -9,6 +9,7 @@ from ....availability.loss_causes import DISKS, MISTAKES, SIMULTANEOUS_FAILURES
 from ....display import Stated, axes, format_frequency
 from ..answer.base_result import Result
 from .analysis import BACKUP, LossAnalysis
+from .wording import lost_writes_sentence
 
 CAUSES = (DISKS, SIMULTANEOUS_FAILURES, MISTAKES)
 
@@ -27,7 +28,9 @@ class LossesByCause(Stated):
     def markdown(self) -> str:
         """The frequency of data loss and the best countermeasure, in bold, and what backups leave of all losses."""
         with_backups = format_frequency(self._analysis.losses_by_measure[BACKUP].total)
-        return f"**{self._answer.decision}.** With backups, loss from any cause is expected {with_backups}."
+        # The chart is about whole replicas, so lost writes are left to the full answer.
+        decision = self._answer.decision.removeprefix(f"{lost_writes_sentence(self._analysis.plan.design)}. ")
+        return f"**{decision}.** With backups, any loss is expected {with_backups}."
 
     def to_frame(self) -> pd.DataFrame:
         """Return the columns ``cause`` and ``losses_per_year``, with a row for each of the three causes."""
