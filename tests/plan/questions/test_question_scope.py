@@ -103,7 +103,7 @@ def test_the_headroom_names_a_past_peak_that_exceeds_it():
         ("Replication factor", "3 replicas"),
         ("hit_rate", "has a hit ratio of"),
         ("quorum-latency", "reads and writes have a p99 of"),
-        ("durability", "the loss of all copies to node failures and outages"),
+        ("durability", "losing all copies to hardware failures"),
     ],
 )
 def test_the_name_of_a_figure_leads_to_that_figure(name, figure):
