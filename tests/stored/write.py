@@ -134,10 +134,12 @@ def _maps() -> dict[str, Any]:
 
 def _datasets() -> dict[str, list[str]]:
     """Return where `fetch` puts each data set: in a folder of the user's, and in the cache."""
-    from scalemodel.datasets import catalogue
+    from scalemodel.datasets import _cache_folder, _registry
 
-    rows = catalogue().itertuples()
-    return {row.name: [row.file, f"{row.sha256[:12]}/{Path(row.file).name}"] for row in rows}
+    return {
+        name: [dataset.file, dataset.candidate_paths[-1].relative_to(_cache_folder()).as_posix()]
+        for name, dataset in _registry().items()
+    }
 
 
 def _write_keys(folder: Path) -> None:
