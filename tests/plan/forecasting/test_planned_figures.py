@@ -191,6 +191,14 @@ def test_a_busy_last_quarter_of_orders_is_no_growth():
     assert budget([*[100] * 9, 120, 150, 180], months_ahead=2, name="orders").workload.growth == 0
 
 
+@pytest.mark.parametrize("rows", [12, 13])
+@pytest.mark.parametrize("dip", [0.7, 0.85])
+def test_a_quiet_last_month_does_not_cut_a_steady_growth(rows, dip):
+    figures = 100 * 1.04 ** np.arange(rows)
+    figures[-1] *= dip
+    assert budget(figures, months_ahead=rows - 1, name="customers").workload.growth == pytest.approx(1.04**12 - 1)
+
+
 @pytest.mark.parametrize("months_ahead", [6, 11])
 def test_a_rise_of_orders_that_began_before_the_last_quarter_is_growth(months_ahead):
     figures = 100 * 1.05 ** np.maximum(np.arange(12) - 6, 0)

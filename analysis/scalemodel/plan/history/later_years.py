@@ -133,8 +133,13 @@ def _ends_with_launch(offsets: Floats, *, is_level: bool) -> bool:
 
 
 def _ends_after_season(logs: Floats, offsets: Floats) -> bool:
-    """Return whether low last rows are back at a level of the half year before. The months between were then busy."""
-    return bool(offsets[-2:].min() < 0 and logs[-2:].min() >= logs[-7:-2].min())
+    """Return whether low last rows are back at the year's lowest level. The months just before them were then busy.
+
+    That level must have occurred in the last half year, or a dip after a steady rise would pass for it.
+    """
+    return bool(
+        offsets[-2:].min() < 0 and logs[-7:-2].min() <= logs[-2:].min() <= logs[-14:-2].min() + MIN_UNUSUAL_OFFSET
+    )
 
 
 def _has_season(logs: Floats) -> bool:
