@@ -36,7 +36,7 @@ COMMITS = {
     "0.15.0": ("52d0fe2c",),
     "0.16.0": ("518c1c76",),
     "0.17.0": ("875e596a",),
-    "0.18.0": (),
+    "0.18.0": ("9d5d6cf2",),
 }
 """The recorded commits of each version, oldest first. The newest version has none until it is recorded."""
 

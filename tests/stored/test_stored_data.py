@@ -145,6 +145,12 @@ def test_planned_figures_bad_periods_and_limits_of_retries_are_read_as_they_were
     assert (parts["web"].breaker, parts["db"].budget) == ("resilience4j", "window")
 
 
+@releases_with("proxied.toml")
+def test_the_ring_of_a_proxy_is_read_as_it_was_meant(release):
+    plan = read_plan("proxied.toml")
+    assert (plan.value("placement.scheme"), plan.value("placement.consistent")) == ("nginx", True)
+
+
 @releases_with("topics.toml")
 def test_topics_and_the_size_of_a_cache_are_read_as_they_were_meant(release):
     plan = read_plan("topics.toml")
