@@ -180,7 +180,7 @@ def test_the_recovery_of_a_system_depends_on_its_retries():
         ("cassandra-filling", "hot-keys", ["With skewed keys"]),
         ("cassandra-filling", "moving-data", ["cluster.rebalance_bandwidth"]),
         ("rds-on-demand", "failover", ["risks.failovers_per_year"]),
-        ("rds-on-demand", "data-loss", ["all copies to node failures", "no backups", "restore_fails"]),
+        ("rds-on-demand", "data-loss", ["all copies to hardware failures", "no backups", "restore_fails"]),
     ],
 )
 def test_a_question_names_its_defaults_and_no_others(name, question, texts):
